@@ -22,7 +22,7 @@ internal sealed class WireReader
         "void", "int", "string", "bool", "short", "long", "sbyte", "uint", "ushort", "ulong", "byte", "float", "double",
         "decimal", "char", "Guid", "DateTime", "TimeSpan", "DateTimeOffset", "object", "ISerializable", "Exception", "byte[]",
         "object[]", "char[]", "int[]", "string[]", "Type", "DateOnly", "TimeOnly", "DayOfWeek", "Uri", "Version", "IPAddress",
-        "IPEndPoint",
+        "IPEndPoint", "ExceptionResponse", "CompletedResponse", "Int128", "UInt128", "Half",
     ];
 
     private readonly ReadOnlyMemory<byte> _input;
@@ -48,6 +48,12 @@ internal sealed class WireReader
 
         return reader._fields.FirstOrDefault();
     }
+
+    /// <summary>Returns the length of a serialized list, which is its first field, or 0 if it has none.</summary>
+    public static int ReadListLength(ReadOnlyMemory<byte> input) =>
+        Read(input, out _) is { Fields: [{ Id: 0, Kind: WireKind.VarInt or WireKind.Fixed32 } length, ..] }
+            ? (int)length.Number
+            : 0;
 
     /// <summary>Returns a type's name without the names of assemblies.</summary>
     public static string ReadTypeName(ReadOnlySpan<byte> stored)

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Globalization;
+using System.Numerics;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
@@ -8,11 +9,12 @@ namespace Orleans.Doozer;
 
 /// <summary>
 /// Writes the values that have no fields. Most are stored without their type, which is then inferred from the ranges in which
-/// Orleans uses each encoding. If two readings are likely, both are written, as in <c>"true or -1"</c>.
+/// Orleans uses each encoding. If several readings are likely, all are written, as in <c>"true or -1"</c>.
 /// </summary>
 internal static class WireScalars
 {
     private const int GuidBytes = 16;
+    private const int Int128Bytes = 16;
     private const int MaxDecimalScale = 28;
     private const long TicksMask = (1L << 62) - 1;
 
@@ -31,7 +33,7 @@ internal static class WireScalars
         {
             WriteBytes(json, field.Bytes.Span, field.Type);
         }
-        else if (field.Type is "byte" or "ushort" or "uint" or "ulong")
+        else if (field.Type is "byte" or "ushort" or "uint" or "ulong" or "UInt128")
         {
             json.WriteNumberValue(field.Number);
         }
@@ -87,6 +89,11 @@ internal static class WireScalars
         {
             json.WriteStringValue(character.ToString());
         }
+        else if (type == "Half")
+        {
+            var real = BitConverter.UInt16BitsToHalf((ushort)bits);
+            WriteReal(json, real.ToString(Invariant), Half.IsFinite(real));
+        }
         else if (type is not null || signed >= 0)
         {
             json.WriteNumberValue(signed);
@@ -110,7 +117,11 @@ internal static class WireScalars
         }
         else if (type is null && Math.Abs(real) is > 1e-6f and < 1e9f)
         {
-            json.WriteStringValue(string.Create(Invariant, $"{real} or {bits}"));
+            WriteReadings(json, [real.ToString(Invariant), .. FormatIntegers(bits, (uint)bits)]);
+        }
+        else if (type is null && bits < 0)
+        {
+            WriteReadings(json, FormatIntegers(bits, (uint)bits));
         }
         else
         {
@@ -121,15 +132,19 @@ internal static class WireScalars
     private static void WriteFixed64(Utf8JsonWriter json, long bits, string? type)
     {
         var real = BitConverter.Int64BitsToDouble(bits);
-        if (type == "double" || (type is null && Math.Abs(real) is > 1e-12 and < 1e18))
+        if (type is null && bits != 0)
+        {
+            WriteUntypedFixed64(json, bits);
+        }
+        else if (type == "double")
         {
             WriteReal(json, real.ToString(Invariant), double.IsFinite(real));
         }
-        else if (type is "TimeSpan" or "TimeOnly" || (type is null && bits is > -MinFixed64 and < MinFixed64 and not 0))
+        else if (type is "TimeSpan" or "TimeOnly")
         {
-            json.WriteStringValue(TimeSpan.FromTicks(bits).ToString("c", Invariant));
+            json.WriteStringValue(FormatDuration(bits));
         }
-        else if ((type == "DateTime" && (bits & TicksMask) <= DateTime.MaxValue.Ticks) || (type is null && IsLikelyTime(bits)))
+        else if (type == "DateTime" && (bits & TicksMask) <= DateTime.MaxValue.Ticks)
         {
             json.WriteStringValue(FormatTime(bits));
         }
@@ -139,11 +154,51 @@ internal static class WireScalars
         }
     }
 
+    private static void WriteUntypedFixed64(Utf8JsonWriter json, long bits)
+    {
+        var real = BitConverter.Int64BitsToDouble(bits);
+        var integers = FormatIntegers(bits, (ulong)bits);
+        if (bits is > -MinFixed64 and < MinFixed64)
+        {
+            // A signed integer of this size would have a variable length.
+            WriteReadings(json, [FormatDuration(bits), .. integers[1..]]);
+        }
+        else if (Math.Abs(real) is > 1e-12 and < 1e18)
+        {
+            WriteReadings(json, [real.ToString(Invariant), .. integers]);
+        }
+        else if (IsLikelyTime(bits))
+        {
+            WriteReadings(json, [FormatTime(bits), .. integers]);
+        }
+        else if (bits < 0)
+        {
+            WriteReadings(json, integers);
+        }
+        else
+        {
+            json.WriteNumberValue(bits);
+        }
+    }
+
+    private static void WriteReadings(Utf8JsonWriter json, string[] readings) =>
+        json.WriteStringValue(string.Join(" or ", readings));
+
+    /// <summary>Returns the signed reading, followed by the unsigned one if that differs.</summary>
+    private static string[] FormatIntegers(long signed, ulong unsigned) =>
+        signed < 0 ? [signed.ToString(Invariant), unsigned.ToString(Invariant)] : [signed.ToString(Invariant)];
+
+    private static string FormatDuration(long ticks) => TimeSpan.FromTicks(ticks).ToString("c", Invariant);
+
     private static void WriteBytes(Utf8JsonWriter json, ReadOnlySpan<byte> bytes, string? type)
     {
         if (IsText(bytes, type))
         {
             json.WriteStringValue(Encoding.UTF8.GetString(bytes));
+        }
+        else if (type is "Int128" or "UInt128" && bytes.Length == Int128Bytes)
+        {
+            json.WriteRawValue(new BigInteger(bytes, isUnsigned: type == "UInt128").ToString(Invariant));
         }
         else if (bytes.Length != GuidBytes || type is not (null or "decimal" or "Guid"))
         {

@@ -31,6 +31,11 @@ public sealed class WireJsonTests
         { uint.MaxValue, "4294967295" },
         { long.MinValue, "-9223372036854775808" },
         { ulong.MaxValue, "18446744073709551615" },
+        { (Int128)(-3), "-3" },
+        { Int128.MinValue, "-170141183460469231731687303715884105728" },
+        { (UInt128)4, "4" },
+        { UInt128.MaxValue, "340282366920938463463374607431768211455" },
+        { (Half)(-1.5f), "-1.5" },
         { 1.5f, "1.5" },
         { double.NaN, "\"NaN\"" },
         { 1m / 3, "0.3333333333333333333333333333" },
@@ -48,6 +53,14 @@ public sealed class WireJsonTests
     public void Value_IsStoredWithItsType_IsExact(object? value, string json) => Assert.Equal(json, Decode(value).Json);
 
     [Fact]
+    public void Type_IsWellKnownToOrleans_HasAName()
+    {
+        Assert.Equal("Int128", Decode(Int128.MinValue).Type);
+        Assert.Equal("UInt128", Decode(UInt128.MaxValue).Type);
+        Assert.Equal("Half", Decode(Half.One).Type);
+    }
+
+    [Fact]
     public void Scalar_IsStoredWithoutItsType_IsInferred()
     {
         Assert.Equal("17", InField(17));
@@ -59,7 +72,8 @@ public sealed class WireJsonTests
         Assert.Equal("9223372036854775807", InField(long.MaxValue));
         Assert.Equal("2", InField(DayOfWeek.Tuesday));
         Assert.Equal("\"1.5 or 1069547520\"", InField(1.5f));
-        Assert.Equal("-19.99", InField(-19.99));
+        Assert.Equal("\"-19.99 or -4597052134388200899 or 13849691939321350717\"", InField(-19.99));
+        Assert.Equal("\"-1294967296 or 3000000000\"", InField(3_000_000_000));
         Assert.Equal("19.90", InField(19.90m));
         Assert.Equal("-5", InField(-5m));
         Assert.Equal($"\"{Id}\"", InField(Id));
@@ -68,8 +82,8 @@ public sealed class WireJsonTests
         Assert.Equal("\"\"", InField(""));
         Assert.Equal("\"0x00ff\"", InField(new byte[] { 0, 255 }));
         Assert.Equal("null", InField<int?>(null));
-        Assert.Equal("\"2026-06-01T12:00:00.5Z\"", InField(Noon));
-        Assert.Equal("\"2026-06-01T12:00:00.5Z\"", InField(Noon.ToLocalTime()));
+        Assert.Equal($"\"2026-06-01T12:00:00.5Z or {Noon.ToBinary()}\"", InField(Noon));
+        Assert.StartsWith("\"2026-06-01T12:00:00.5Z or ", InField(Noon.ToLocalTime()), StringComparison.Ordinal);
         Assert.Equal("\"2026-06-01T10:00:00.5-02:00\"", InField(new DateTimeOffset(Noon).ToOffset(TimeSpan.FromHours(-2))));
         Assert.Equal("\"2026-06-01\"", InField(DateOnly.FromDateTime(Noon)));
         Assert.Equal("\"00:01:30\"", InField(TimeSpan.FromSeconds(90)));
@@ -79,6 +93,27 @@ public sealed class WireJsonTests
     public void Integer_OfAnyLength_IsExact() =>
         Gen.Select(Gen.Long, Gen.Int[0, 63], static (bits, shift) => bits >> shift).Seeded()
             .Sample(number => Decode(number).Json == $"{number}" && Decode((ulong)number).Json == $"{(ulong)number}", iter: 2000);
+
+    [Fact]
+    public void Integer_IsStoredWithoutItsType_IsAmongTheReadings()
+    {
+        static bool IsShown<T>(T number) => InField(number).Trim('"').Split(" or ").Contains($"{number}");
+
+        Assert.True(IsShown(650_000_000_000_000_000));
+        Assert.True(IsShown(4_600_000_000_000_000_000));
+
+        // A small unsigned integer is shown only if it is odd, and 1 is shown as true.
+        Gen.Select(Gen.Long, Gen.Int[0, 63], static (bits, shift) => bits >> shift).Seeded().Sample(
+            number => IsShown(number) && IsShown((int)number) && IsShown((ulong)number | 3) && IsShown((uint)number | 3),
+            iter: 2000);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(300)]
+    public void List_OfAnyLength_HasThatLength(int length) =>
+        Assert.Equal(length, WireReader.ReadListLength(Serialize([.. Enumerable.Repeat("event", length)])));
 
     [Fact]
     public void Collection_IsStoredWithoutItsType_IsAnArrayOrAnObject()
