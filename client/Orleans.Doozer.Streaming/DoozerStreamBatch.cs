@@ -135,6 +135,9 @@ public sealed class DoozerStreamBatch : IBatchContainer
     internal Dictionary<string, object>? ReadContext() =>
         _context.IsEmpty ? null : _serializer.Deserialize<Dictionary<string, object>>(_context.Span);
 
+    /// <summary>Counts the events without their types.</summary>
+    internal int CountEvents() => WireReader.ReadListLength(_events);
+
     internal List<object?> ReadEvents()
     {
         try

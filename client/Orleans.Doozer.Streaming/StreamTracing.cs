@@ -14,12 +14,16 @@ internal static class StreamTracing
     private static readonly ActivitySource Source = new(Telemetry.Name);
 
     /// <summary>Starts the span of a publication that has its own write.</summary>
-    public static Activity? StartSend(string provider, StreamId stream) =>
-        Start("send", "send", ActivityKind.Producer, provider, stream);
+    public static Activity? StartSend(string provider, StreamId stream, int events) =>
+        Start("send", "send", ActivityKind.Producer, provider, stream)?.SetEventCount(events);
 
     /// <summary>Starts the span of a batch that the write of a grain's state will carry.</summary>
-    public static Activity? StartCreate(string provider, StreamId stream) =>
-        Start("create", "create", ActivityKind.Producer, provider, stream);
+    public static Activity? StartCreate(string provider, StreamId stream, int events) =>
+        Start("create", "create", ActivityKind.Producer, provider, stream)?.SetEventCount(events);
+
+    /// <summary>Records a batch's ID, which is the revision of its publication.</summary>
+    public static void SetBatchId(this Activity span, Revision revision) =>
+        span.SetTag("messaging.message.id", revision.Value.ToString(CultureInfo.InvariantCulture));
 
     /// <summary>Returns a copy of a request context that also has the current span, if streams are traced.</summary>
     public static Dictionary<string, object>? AddCurrentSpan(Dictionary<string, object>? context)
@@ -35,15 +39,16 @@ internal static class StreamTracing
     }
 
     /// <summary>Runs a reader's call. Its span keeps Orleans' spans of that call in the publisher's trace.</summary>
+    /// <remarks>The conventions have no type of operation for a push to a consumer; <c>receive</c> means a pull.</remarks>
     public static Task DeliverAsync(DoozerStreamBatch batch, GrainId subscriber, Func<Task> call) =>
-        Source.HasListeners() ? ConsumeAsync("deliver", "receive", ActivityKind.Client, batch, subscriber, call) : call();
+        Source.HasListeners() ? ConsumeAsync("deliver", type: null, ActivityKind.Client, batch, subscriber, call) : call();
 
     /// <summary>Runs a subscriber's handler, whose spans follow the publisher's even if Orleans propagates no traces.</summary>
     public static Task ProcessAsync(DoozerStreamBatch batch, GrainId subscriber, Func<Task> handle) =>
         Source.HasListeners() ? ConsumeAsync("process", "process", ActivityKind.Consumer, batch, subscriber, handle) : handle();
 
     private static async Task ConsumeAsync(
-        string name, string type, ActivityKind kind, DoozerStreamBatch batch, GrainId subscriber, Func<Task> work)
+        string name, string? type, ActivityKind kind, DoozerStreamBatch batch, GrainId subscriber, Func<Task> work)
     {
         // Orleans' incoming filter may have run already. Otherwise, the caller's span is still in the request context.
         var propagator = DistributedContextPropagator.Current;
@@ -53,7 +58,7 @@ internal static class StreamTracing
         using var span = Start(name, type, kind, batch.Provider, batch.StreamId, parent, publication);
         if (span is not null)
         {
-            span.SetTag("messaging.message.id", batch.Revision.Value.ToString(CultureInfo.InvariantCulture));
+            span.SetBatchId(batch.Revision);
             span.SetTag("messaging.consumer.group.name", subscriber.Type.ToString());
             foreach (var (key, value) in propagator.ExtractBaggage((Func<string, object?>)RequestContext.Get, ReadField) ?? [])
             {
@@ -61,6 +66,12 @@ internal static class StreamTracing
             }
 
             propagator.Inject(span, null, static (_, key, value) => RequestContext.Set(key, value));
+        }
+
+        // Counting parses the batch.
+        if (span is { IsAllDataRequested: true })
+        {
+            span.SetEventCount(batch.CountEvents());
         }
 
         try
@@ -76,7 +87,7 @@ internal static class StreamTracing
 
     private static Activity? Start(
         string name,
-        string type,
+        string? type,
         ActivityKind kind,
         string? provider,
         StreamId stream,
@@ -94,14 +105,22 @@ internal static class StreamTracing
         {
             { "messaging.system", "doozer" },
             { "messaging.operation.name", name },
-            { "messaging.operation.type", type },
             { "messaging.destination.name", destination },
             { "messaging.doozer.provider", provider },
             { "messaging.doozer.stream.key", stream.GetKeyAsString() },
         };
+        if (type is not null)
+        {
+            tags.Add("messaging.operation.type", type);
+        }
+
         ActivityLink[] links = link == default ? [] : [new(link)];
         return Source.StartActivity($"{name} {destination}", kind, parent, tags, links);
     }
+
+    // The conventions omit the count for a single message.
+    private static Activity SetEventCount(this Activity span, int events) =>
+        events > 1 ? span.SetTag("messaging.batch.message_count", events) : span;
 
     private static ActivityContext Extract(Func<string, object?> context)
     {

@@ -57,7 +57,7 @@ public sealed class StateCommit
         {
             var ((provider, stream), events) = commit._events.GetAt(index);
             var context = RequestContextExtensions.Export(services.GetRequiredService<DeepCopier>());
-            using var span = StreamTracing.StartCreate(provider.Name, stream);
+            using var span = StreamTracing.StartCreate(provider.Name, stream, events.Count);
             batches[index] = provider.CreateBatch(stream, events, context);
         }
 

@@ -67,10 +67,12 @@ internal sealed class StreamAdapter : IQueueAdapterFactory, IQueueAdapter, ICont
                 "The events were not published, because Doozer assigns their sequence tokens. Pass no token.", nameof(token));
         }
 
-        using var span = StreamTracing.StartSend(Name, streamId);
+        List<object> items = [.. events.Cast<object>()];
+        using var span = StreamTracing.StartSend(Name, streamId, items.Count);
         try
         {
-            await AppendAsync(CreateBatch(streamId, [.. events.Cast<object>()], requestContext)).ConfigureAwait(false);
+            var revision = await AppendAsync(CreateBatch(streamId, items, requestContext)).ConfigureAwait(false);
+            span?.SetBatchId(revision);
         }
         catch (Exception exception)
         {
@@ -114,15 +116,16 @@ internal sealed class StreamAdapter : IQueueAdapterFactory, IQueueAdapter, ICont
 
     public void Dispose() => _publisher.Dispose();
 
-    private async Task AppendAsync(OutgoingBatch batch)
+    private async Task<Revision> AppendAsync(OutgoingBatch batch)
     {
         for (var tries = 0; tries < StreamEncryption.MaxTries; tries++)
         {
             var marker = await PrepareAppendAsync().ConfigureAwait(false);
             var file = _encryption.Encode(batch.Plain, marker);
-            if (await _publisher.TryAppendAsync(batch.Queue, file, _encryption.ConditionOf(marker)).ConfigureAwait(false))
+            var condition = _encryption.ConditionOf(marker);
+            if (await _publisher.TryAppendAsync(batch.Queue, file, condition).ConfigureAwait(false) is { } revision)
             {
-                return;
+                return revision;
             }
 
             _encryption.Forget(marker);

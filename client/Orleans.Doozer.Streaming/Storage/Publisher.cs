@@ -30,11 +30,11 @@ internal sealed class Publisher(IDoozer doozer, TimeProvider time) : IDisposable
         return BatchFile.CostOf(file.Length);
     }
 
-    /// <summary>Appends a file, and returns false instead if the condition does not hold.</summary>
-    public async Task<bool> TryAppendAsync(string queue, ReadOnlyMemory<byte> file, DoozerCompare condition)
+    /// <summary>Appends a file, and returns its revision, or null if the condition does not hold.</summary>
+    public async Task<Revision?> TryAppendAsync(string queue, ReadOnlyMemory<byte> file, DoozerCompare condition)
     {
         using var room = await ReserveAsync(Measure(file)).ConfigureAwait(false);
-        return await _commits.TryWriteAsync(new(WriteKind.Append, queue, file), condition).ConfigureAwait(false) is not null;
+        return await _commits.TryWriteAsync(new(WriteKind.Append, queue, file), condition).ConfigureAwait(false);
     }
 
     /// <summary>Waits for room in the window, which the caller holds until its write has completed.</summary>

@@ -83,6 +83,27 @@ public sealed class StreamTraceTests : IDisposable
         Assert.Equal(Assert.Single(Named($"create {Implicit}")).SpanId, link.Context.SpanId);
     }
 
+    [Theory]
+    [InlineData(1, null)]
+    [InlineData(3, 3)]
+    public async Task Batch_IsPublishedInATrace_ItsSpansHaveItsIdAndItsSize(int events, int? count)
+    {
+        await using var application = new StreamApplication();
+        await application.StartAsync();
+
+        using (StartRequest())
+        {
+            await application.StreamOf("key").OnNextBatchAsync(Enumerable.Repeat(new Numbered(0), events));
+        }
+
+        await application.UntilFilesAsync(queued: 0);
+        string[] names = ["send", "deliver", "process"];
+        var spans = names.Select(name => Assert.Single(Named($"{name} {Implicit}"))).ToList();
+        Assert.Equal(["send", null, "process"], spans.Select(span => span.GetTagItem("messaging.operation.type")));
+        Assert.All(spans, span => Assert.Equal(count, span.GetTagItem("messaging.batch.message_count")));
+        Assert.NotNull(Assert.Single(spans.Select(span => span.GetTagItem("messaging.message.id")).Distinct()));
+    }
+
     private Activity StartRequest() => new Activity("request")
         .SetParentId(_trace, ActivitySpanId.CreateRandom(), ActivityTraceFlags.Recorded).AddBaggage("tenant", "north").Start();
 
