@@ -92,7 +92,7 @@ public sealed class StateCommit
         {
             var (stream, (provider, events)) = commit._events.GetAt(index);
             var context = RequestContextExtensions.Export(services.GetRequiredService<DeepCopier>());
-            using var span = StreamTracing.StartCreate(provider.Name, stream.StreamId);
+            using var span = StreamTracing.StartCreate(provider.Name, stream.StreamId, events.Count);
             batches[index] = provider.CreateBatch(stream.StreamId, events, context);
         }
 

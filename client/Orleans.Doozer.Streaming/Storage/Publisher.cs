@@ -30,25 +30,26 @@ internal sealed class Publisher(IDoozer doozer, TimeProvider time) : IDisposable
         return BatchFile.CostOf(file.Length);
     }
 
-    /// <summary>Appends a file, and returns false instead if the condition does not hold.</summary>
+    /// <summary>Appends a file, and returns its revision, or null if the condition does not hold.</summary>
     /// <param name="queue">The directory.</param>
     /// <param name="file">The batch.</param>
     /// <param name="condition">The condition.</param>
     /// <param name="cause">The path of the batch whose handler publishes, or null.</param>
-    public async Task<bool> TryAppendAsync(string queue, ReadOnlyMemory<byte> file, DoozerCompare condition, string? cause = null)
+    public async Task<Revision?> TryAppendAsync(
+        string queue, ReadOnlyMemory<byte> file, DoozerCompare condition, string? cause = null)
     {
         using var room = await ReserveAsync(Measure(file)).ConfigureAwait(false);
         var append = new DoozerWrite(WriteKind.Append, queue, file);
         try
         {
-            return await _commits.TryWriteAsync(append, condition).ConfigureAwait(false) is not null;
+            return await _commits.TryWriteAsync(append, condition).ConfigureAwait(false);
         }
         catch (DoozerException refusal) when (refusal.IsFull && cause is not null)
         {
             var publication = new DoozerTransaction([condition], [append], []);
             if (await HandlerRoom.TryRepeatAsync(doozer, publication, cause, default).ConfigureAwait(false) is { } result)
             {
-                return result.Succeeded;
+                return result.Succeeded ? result.Revision : null;
             }
 
             throw;
