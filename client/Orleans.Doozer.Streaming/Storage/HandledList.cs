@@ -55,7 +55,7 @@ internal sealed class HandledList(IDoozer doozer, StreamFiles files, StreamKeys 
         }
 
         // A hash confirms a guess of the subscriber's key, which is usually that of the stream.
-        var isSecret = lines.Count > 0 && (keys.Encrypts || ValueCodec.IsEncrypted(batch.Value.Span));
+        var isSecret = keys.Encrypts || ValueCodec.IsEncrypted(batch.Value.Span);
         var text = Encoding.ASCII.GetBytes(string.Join('\n', lines.Order(StringComparer.Ordinal)));
         var transaction = new DoozerTransaction(
             [new(batch.Path, CompareKind.At, batch.Revision), new(path, CompareKind.At, list?.Revision ?? Revision.Missing)],

@@ -162,7 +162,7 @@ public sealed class StreamUpkeepTests
         var end = await application.Store.SetAsync($"{Root}/end", "", Revision.Clobber);
         var history = await application.Store.WatchAsync($"{Root}/**", start.Next).TakeWhile(change => change.Revision < end)
             .Where(change => change.Kind == DoozerEventKind.Set && !change.Path.Contains("/subscribers/")).ToListAsync();
-        Assert.Equal(4, history.Count);
+        Assert.Equal(5, history.Count);
         Assert.All(history, change => Assert.True(ValueCodec.IsEncrypted(change.Value.Span), change.Path));
         var failed = await application.Store.WalkAsync($"{Root}/failed/*/*").SingleAsync();
         Assert.Equal("secret", DoozerStreamBatch.Parse(failed, Batches.Serializer, Batches.Keys).StreamId.GetKeyAsString());

@@ -322,7 +322,7 @@ public sealed class CommitTests(CommitFixture fixture) : IClassFixture<CommitFix
     [Fact]
     public async Task Commit_StoreIsTooFullForEvents_WritesNeitherButAPlainWriteSucceeds()
     {
-        var filler = new byte[(CommitFixture.FarStoreBytes * 85 / 100) / 4];
+        var filler = new byte[(CommitFixture.FarStoreBytes * 91 / 100) / 4];
         string[] paths = ["/fill/0", "/fill/1", "/fill/2", "/fill/3"];
         await Task.WhenAll(paths.Select(path => fixture.Far.Client.CreateAsync(path, filler)));
 

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Orleans.Streams;
 using static Orleans.Doozer.Streaming.Tests.StreamApplication;
 
 namespace Orleans.Doozer.Streaming.Tests;
