@@ -14,6 +14,10 @@ internal sealed record TreeEdit(string Path, ByteString? Value, long? Revision)
 {
     /// <summary>Gets the deadline of an expiring file, which the write keeps, or 0.</summary>
     internal long Deadline { get; init; }
+
+    /// <summary>Determines whether the file's deadline has passed. The leader deletes such a file only a little later.</summary>
+    internal bool IsOverdue(DateTimeOffset? time) =>
+        Deadline != 0 && Expiry.TimeOf(new(Deadline)) <= time?.ToUnixTimeMilliseconds();
 }
 
 /// <summary>
@@ -91,22 +95,33 @@ internal sealed class BatchWriter(Session session, int bytesMax, CliConsole cons
 
     private async Task WriteUnchangedAsync(List<TreeEdit> files, CancellationToken cancellationToken)
     {
-        for (int next = 0; next < files.Count;)
+        while (files.Count > 0)
         {
-            DoozerTransaction transaction = NextBatch(files, next);
-            List<TreeEdit> batch = files.GetRange(next, transaction.Then.Length);
-            next += batch.Count;
+            DoozerTransaction transaction = NextBatch(files, 0);
+            List<TreeEdit> batch = files[..transaction.Then.Length];
+            files.RemoveRange(0, batch.Count);
             if (await TryRewriteAsync(transaction, cancellationToken))
             {
                 Rewritten += batch.Count;
+                continue;
             }
-            else if (batch.Count > 1)
+
+            // If no file explains the failure, as after the store's time has moved back, it could repeat without end.
+            List<TreeEdit> unchanged = await FindUnchangedAsync(batch, cancellationToken);
+            if (unchanged.Count < batch.Count)
             {
-                int half = batch.Count / 2;
-                await WriteUnchangedAsync(batch[..half], cancellationToken);
-                await WriteUnchangedAsync(batch[half..], cancellationToken);
+                files.InsertRange(0, unchanged);
             }
         }
+    }
+
+    /// <summary>Returns the edits whose files have neither changed nor expired. One transaction reads all of them.</summary>
+    private async Task<List<TreeEdit>> FindUnchangedAsync(List<TreeEdit> files, CancellationToken cancellationToken)
+    {
+        TransactionResult current =
+            await session.Client.CommitAsync(new([], [], []), [.. files.Select(file => file.Path)], cancellationToken);
+        return [.. files.Where(
+            (file, index) => current.Found[index].Stat.Revision.Value == file.Revision && !file.IsOverdue(current.Time))];
     }
 
     /// <summary>Returns false if a file has changed or expired since it was read.</summary>

@@ -114,13 +114,25 @@ internal sealed class EncryptCommand : Verb
         }
 
         WarnOfEarlierPlaintext(context, plan);
+
+        // The last pass cannot tell whether any file matched, because a backlog may have drained by then.
+        bool hasMatches = plan.Encodings.Count + plan.Skipped > 0;
         if (context.Get(DryRun))
         {
             RequireComplete(context, plan, modified: 0);
         }
-        else
+        else if (hasMatches)
         {
             await RewriteAllAsync(context, session, key, bytesMax, cancellationToken);
+        }
+        else
+        {
+            await ReportAsync(context, plan, written: 0, cancellationToken);
+        }
+
+        if (!hasMatches)
+        {
+            throw new ExitException($"no file matches {context.Path}; 'doozer find /' lists all files", ExitCode.NoFile);
         }
 
         return ExitCode.Success;
@@ -245,11 +257,6 @@ internal sealed class EncryptCommand : Verb
                 $"{modified} of the files keep being written with another encoding; check the application's settings and its "
                     + "first key, and run the command again",
                 ExitCode.RevisionMismatch);
-        }
-
-        if (pass.Encodings.Count + pass.Skipped == 0)
-        {
-            throw new ExitException($"no file matches {context.Path}; 'doozer find /' lists all files", ExitCode.NoFile);
         }
     }
 

@@ -229,6 +229,47 @@ public sealed class EncryptTests : EncryptionTest
     }
 
     [Theory]
+    [InlineData(128)]
+    [InlineData(100)]
+    public async Task Encrypt_FilesAreDeletedMeanwhile_NeedsNoRequestForEachOne(int deleted)
+    {
+        const int Batches = 2;
+        string[] paths = [.. Enumerable.Range(0, 128).Select(number => $"/config/{number}")];
+        Array.ForEach(paths, path => Store.Set(path, "old"));
+        int requests = 0;
+        Store.OnWrite = _ =>
+        {
+            requests++;
+            if (requests == 1)
+            {
+                Array.ForEach(paths[..deleted], path => Store.Delete(path));
+            }
+
+            return Task.FromResult<WriteReply?>(null);
+        };
+
+        CommandResult result = await WithKeysAsync("encrypt", "/config/*");
+
+        Assert.Equal(0, result.ExitCode);
+        Assert.InRange(requests, Batches, 3 * Batches);
+        Assert.All(paths[..deleted], path => Assert.Null(Store.Current.GetEntry(path)));
+        Assert.All(paths[deleted..], path => Assert.Equal(FirstKeyId, KeyIdAt(path)));
+    }
+
+    [Fact]
+    public async Task Encrypt_FileIsOverdueButNotYetDeleted_EncryptsTheRestOfItsBatch()
+    {
+        await RunAsync("put", "--ttl", "1h", "/config/due", "secret");
+        await RunAsync("put", "--ttl", "3h", "/config/later", "secret");
+        Store.Set("/config/plain", "secret");
+        Store.WallMs += (long)TimeSpan.FromHours(2).TotalMilliseconds;
+
+        await WithKeysAsync("encrypt", "/config/*");
+
+        Assert.Equal((FirstKeyId, FirstKeyId), (KeyIdAt("/config/later"), KeyIdAt("/config/plain")));
+    }
+
+    [Theory]
     [InlineData(900_000, "put", "encrypt")]
     [InlineData(2_000_000, "put --compress", "encrypt --undo")]
     public async Task Encrypt_ResultWouldNotFit_ListsTheFileAndFails(int length, string write, string rewrite)
