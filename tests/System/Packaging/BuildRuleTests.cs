@@ -43,10 +43,13 @@ public sealed class BuildRuleTests : IDisposable
     }
 
     [Theory]
-    [InlineData(0, false)]
-    [InlineData(1, true)]
+    [InlineData(0, "Streaming", false, null)]
+    [InlineData(1, "Client", false, "warning")]
+    [InlineData(1, "Streaming", false, "error")]
+    [InlineData(1, "Streaming", true, "warning")]
     [Trait(Tier.Name, Tier.Ci)]
-    public async Task Orleans_LaterMinorVersion_IsReportedByTheBuildAndAtStartup(int minorsAhead, bool isReported)
+    public async Task Orleans_LaterMinorVersion_IsReportedByTheBuildAndAtStartup(
+        int minorsAhead, string package, bool isAllowed, string? severity)
     {
         using var log = new LogLines();
         var logger = new Logger<OrleansVersionCheck>(log);
@@ -55,8 +58,10 @@ public sealed class BuildRuleTests : IDisposable
         var project = Write("application.proj", $"""
             <Project>
               <Import Project="{Path.Combine(Programs.Root, "src/RequireOneVersion.targets")}" />
+              <PropertyGroup><DoozerAllowMixedOrleans>{(isAllowed ? "true" : "")}</DoozerAllowMixedOrleans></PropertyGroup>
               <ItemGroup>
                 <RuntimeCopyLocalItems Include="a.dll" NuGetPackageId="Microsoft.Orleans.Core" NuGetPackageVersion="{version}" />
+                <RuntimeCopyLocalItems Include="b.dll" NuGetPackageId="Orleans.Doozer.{package}" NuGetPackageVersion="0.1.0" />
               </ItemGroup>
               <Target Name="CoreCompile" />
             </Project>
@@ -66,9 +71,10 @@ public sealed class BuildRuleTests : IDisposable
             "msbuild", project, "-t:CoreCompile", "-warnaserror", "-terminalLogger:on", "-p:MSBuildWarningsNotAsErrors=NU1903");
         new OrleansVersionCheck(logger) { Running = version }.ValidateConfiguration();
 
-        Assert.True(build.ExitCode == 0, build.Output);
-        Assert.Equal(isReported, build.Output.Contains("DOOZER003", StringComparison.Ordinal));
-        Assert.Equal(isReported, log.Of(typeof(OrleansVersionCheck).FullName!).Any());
+        Assert.True(build.ExitCode == (severity == "error" ? 1 : 0), build.Output);
+        Assert.Equal(severity is not null, build.Output.Contains("DOOZER003", StringComparison.Ordinal));
+        Assert.Equal(severity == "error", build.Output.Contains("DoozerAllowMixedOrleans", StringComparison.Ordinal));
+        Assert.Equal(severity is not null, log.Of(typeof(OrleansVersionCheck).FullName!).Any());
     }
 
     // The CI scripts set the variable Lint, which a user's build does not have.
