@@ -18,7 +18,7 @@ internal sealed class KeyEncryption(IEnumerable<StorageEncryption> storages)
     public ReadOnlyMemory<byte> Encode(string path, XElement element)
     {
         var plain = Encoding.UTF8.GetBytes(element.ToString(SaveOptions.DisableFormatting));
-        var codec = storages.Where(storage => storage.IsOn).Select(CodecOf).FirstOrDefault() ?? _ring;
+        var codec = storages.Where(storage => storage.IsOn == true).Select(CodecOf).FirstOrDefault() ?? _ring;
         if (codec is null || !element.Descendants().Attributes(SecretMark).Any())
         {
             return plain;

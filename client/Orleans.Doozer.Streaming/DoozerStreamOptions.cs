@@ -21,7 +21,8 @@ public sealed class DoozerStreamOptions
     public ISet<Type> IgnoredEventTypes { get; } = new HashSet<Type>();
 
     /// <summary>Gets or sets whether a silo has the events encrypted. Orleans clients follow the silos, and then need the key to
-    /// publish. The default, null, encrypts if a Doozer grain storage of the silo does, as with <c>EncryptState</c>.</summary>
+    /// publish. The default, null, encrypts if a Doozer grain storage of the silo does, as with <c>EncryptState</c>.
+    /// Ending the encryption takes false, here or in all those storages.</summary>
     public bool? Encrypt { get; set; }
 
     /// <summary>Gets or sets the keys that encrypt and decrypt events. The default, null, uses those of a Doozer grain

@@ -51,7 +51,7 @@ public static class EmbeddedDoozerExtensions
     private static SettingsHealthCheck CheckSettings(IServiceProvider silo) =>
         new(DoozerConfigurationProvider.FindAll(silo.GetService<IConfiguration>()));
 
-    internal static void AddStorageDefaults(IServiceCollection services, (bool? Compress, bool Encrypt) encoding)
+    internal static void AddStorageDefaults(IServiceCollection services, (bool? Compress, bool? Encrypt) encoding)
     {
         var defaults = new ConfigureNamedOptions<DoozerGrainStorageOptions>(name: null, options =>
         {

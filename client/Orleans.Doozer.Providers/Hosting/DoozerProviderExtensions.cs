@@ -154,8 +154,8 @@ public static class DoozerProviderExtensions
                 Messages = provider.GetRequiredService<Serializer>(),
                 Rejections = new(storage, logger, DoozerClock.Of(provider)),
                 Codec = ValueCodec.Create(options.EncryptionKeys),
-                Compress = options.Compress ?? !options.Encrypt,
-                SkipsDenseStates = options.Compress is null,
+                Compress = options.Compress,
+                ReadsBackEveryWrite = provider.GetService<IHostEnvironment>()?.IsDevelopment() == true,
                 Encrypt = options.Encrypt,
             };
         });

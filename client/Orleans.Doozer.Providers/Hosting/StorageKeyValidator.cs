@@ -15,12 +15,17 @@ internal sealed class StorageKeyValidator(string storage, IOptionsMonitor<Doozer
     public void ValidateConfiguration()
     {
         var options = monitor.Get(storage);
-        if (options.Encrypt)
+        if (options.Encrypt == true)
         {
             RequireKey(options);
         }
 
-        var role = options.Encrypt ? "encrypts" : "writes plaintext";
+        var role = options.Encrypt switch
+        {
+            true => "encrypts",
+            false => "writes plaintext",
+            null => "writes new states in plaintext",
+        };
         _log ??= new($"the grain storage '{storage}', which {role}", () => logger, logger.Reported);
         _log.Start(options.EncryptionKeys);
     }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Serialization;
@@ -14,6 +15,7 @@ internal sealed class DoozerGrainStorage(
     private const int ScanPageFiles = 500;
 
     private readonly StateTombstones _tombstones = new(doozer, $"cleared state in {files.Root}", time);
+    private readonly ConcurrentDictionary<Type, bool> _readableTypes = [];
 
     public JointStates Joint { get; init; } = new(accessor: null);
 
@@ -25,12 +27,14 @@ internal sealed class DoozerGrainStorage(
 
     public ValueCodec Codec { get; init; } = ValueCodec.Create();
 
-    public bool Compress { get; init; }
+    /// <inheritdoc cref="DoozerGrainStorageOptions.Compress"/>
+    public bool? Compress { get; init; } = false;
 
-    /// <summary>Gets whether a state stays plain if compression would probably take much time and save little.</summary>
-    public bool SkipsDenseStates { get; init; }
+    /// <inheritdoc cref="DoozerGrainStorageOptions.Encrypt"/>
+    public bool? Encrypt { get; init; } = false;
 
-    public bool Encrypt { get; init; }
+    /// <summary>Gets whether every write is read back. The first of a type can lack the class that cannot be read.</summary>
+    public bool ReadsBackEveryWrite { get; init; }
 
     public IDoozer Doozer => doozer;
 
@@ -73,11 +77,14 @@ internal sealed class DoozerGrainStorage(
         }
     }
 
+    /// <summary>Determines whether states may be compressed. The size of compressed ciphertext can reveal a secret.</summary>
+    public bool MayCompress(bool encrypt) => Compress ?? !encrypt;
+
     /// <summary>Decides whether to compress a serialized state. A large one may fit only in that form, however dense it is.</summary>
-    public bool ShouldCompress(ReadOnlySpan<byte> plain)
+    public bool ShouldCompress(ReadOnlySpan<byte> plain, bool encrypt)
     {
-        var maySkip = SkipsDenseStates && plain.Length <= StateSize.LimitOf(doozer) / 2;
-        return Compress && !(maySkip && Gzip.SeemsDense(plain));
+        var maySkip = Compress is null && plain.Length <= StateSize.LimitOf(doozer) / 2;
+        return MayCompress(encrypt) && !(maySkip && Gzip.SeemsDense(plain));
     }
 
     public string PathOf(GrainId grain, string stateName) => files.Of(grain, stateName);
@@ -124,7 +131,7 @@ internal sealed class DoozerGrainStorage(
         if (file is null || OrleansFiles.IsCleared(file.Path, file.Value.Span))
         {
             grainState.State = New<T>();
-            grainState.ETag = file is null ? null : new StateEtag(file.Revision, IsCleared: true).ToString();
+            IssuedEtags.IssueAfterEmptyRead(grainState, file?.Revision);
             grainState.RecordExists = false;
         }
         else
@@ -140,67 +147,24 @@ internal sealed class DoozerGrainStorage(
     public async Task WriteStateAsync<T>(
         string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
-        var path = files.Of(grainId, stateName);
-        var value = Serialize(stateName, grainId, path, grainState.State, out var known);
-        var names = CreateNameRecord(stateName, grainId, path);
-        var hasNameRecord = false;
+        var plain = Serialize(stateName, grainId, grainState);
 
         // Nothing may be awaited between the serialization and this call, or the changes would not match the state.
-        var joint = Joint.Find(Joint.Caller, grainId, stateName)?.BeginWrite();
-        if (joint is not null)
+        if (Joint.Find(Joint.Caller, grainId, stateName)?.BeginWrite() is not { } joint)
         {
-            // The token belongs to a plain write, whose caller must not cancel the commits of others.
-            cancellationToken = CancellationToken.None;
+            await StoreAsync(stateName, grainId, grainState, plain, joint: null, cancellationToken).ConfigureAwait(false);
+            return;
         }
 
         try
         {
-            await WriteAsync().ConfigureAwait(false);
+            // The token belongs to a plain write, whose caller must not cancel the commits of others.
+            await StoreAsync(stateName, grainId, grainState, plain, joint, CancellationToken.None).ConfigureAwait(false);
         }
-        catch (Exception exception) when (joint is not null)
+        catch (Exception exception)
         {
             joint.OnFailed(exception);
             throw;
-        }
-
-        grainState.RecordExists = true;
-        Rejections.WarnIfNearLimit(stateName, grainId, "as stored", value.Length, StateSize.LimitOf(doozer));
-        if (Compress)
-        {
-            Rejections.WarnIfNearLimit(stateName, grainId, "before compression", known.Length, ValueCodec.MaxBytes);
-        }
-
-        async Task WriteAsync()
-        {
-            try
-            {
-                var revision = await new StateWriter(doozer, Codec)
-                    .WriteAsync(new(path, grainId, stateName), grainState, WriteAtAsync, cancellationToken).ConfigureAwait(false);
-                IssuedEtags.IssueAfterWrite(grainState, revision, known, hasNameRecord);
-            }
-            catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LimitExceeded && joint is not null)
-            {
-                throw Rejections.Report(
-                    grainId,
-                    $"The state '{stateName}' of grain {grainId} and its events were not written: {exception.Message}.",
-                    exception);
-            }
-            catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LimitExceeded)
-            {
-                throw Rejections.Report(stateName, grainId, exception);
-            }
-        }
-
-        Task<TransactionResult> WriteAtAsync(Revision expected)
-        {
-            var isRecorded = names is not null && IssuedEtags.HasNameRecord(grainState, expected);
-            return CommitAsync(isRecorded ? null : names, record =>
-            {
-                hasNameRecord = isRecorded || record is not null;
-                var transaction = CreateTransaction(path, expected, value, record);
-                return joint?.CommitAsync(doozer, transaction, cancellationToken)
-                    ?? doozer.CommitAsync(transaction, null, cancellationToken);
-            });
         }
     }
 
@@ -208,17 +172,21 @@ internal sealed class DoozerGrainStorage(
         string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
         var path = files.Of(grainId, stateName);
-        var names = CreateNameRecord(stateName, grainId, path);
         var caller = Joint.Caller;
-        var revision = await new StateWriter(doozer, Codec).WriteAsync(
-            new(path, grainId, stateName),
-            grainState,
-            expected => CommitAsync(names, record => _tombstones.ClearAsync(path, expected, record, cancellationToken)),
-            cancellationToken).ConfigureAwait(false);
-        grainState.ETag = new StateEtag(revision, IsCleared: true).ToString();
+        var isEncrypted = false;
+        var revision = await new StateWriter(doozer, Codec, Encrypt)
+            .WriteAsync(new(path, grainId, stateName), grainState, ClearAtAsync, cancellationToken).ConfigureAwait(false);
+        IssuedEtags.IssueAfterClear(grainState, revision, isEncrypted);
         grainState.State = New<T>();
         grainState.RecordExists = false;
         Joint.Find(caller, grainId, stateName)?.OnReplaced();
+
+        Task<TransactionResult> ClearAtAsync(Revision expected, bool encrypt)
+        {
+            isEncrypted = encrypt;
+            var names = CreateNameRecord(stateName, grainId, path, encrypt);
+            return CommitAsync(names, record => _tombstones.ClearAsync(path, expected, record, cancellationToken));
+        }
     }
 
     /// <summary>Makes a change together with the name record, or without it if only the record is in the way.</summary>
@@ -268,14 +236,65 @@ internal sealed class DoozerGrainStorage(
         while (page.HasMore);
     }
 
-    private NameRecord? CreateNameRecord(string stateName, GrainId grainId, string path)
+    private async Task StoreAsync<T>(
+        string stateName,
+        GrainId grainId,
+        IGrainState<T> grainState,
+        ReadOnlyMemory<byte> plain,
+        IJointWrite? joint,
+        CancellationToken cancellationToken)
+    {
+        var path = files.Of(grainId, stateName);
+        var hasNameRecord = false;
+        ReadOnlyMemory<byte> value = default;
+        KnownState known = default;
+        try
+        {
+            var revision = await new StateWriter(doozer, Codec, Encrypt)
+                .WriteAsync(new(path, grainId, stateName), grainState, WriteAtAsync, cancellationToken).ConfigureAwait(false);
+            IssuedEtags.IssueAfterWrite(grainState, revision, known, hasNameRecord);
+        }
+        catch (ValueCodecException exception)
+        {
+            throw Rejections.Report(grainId, $"The state '{stateName}' of grain {grainId} was not written: {exception.Message}.");
+        }
+        catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LimitExceeded)
+        {
+            // The store's error has the same code for a full store, where the setting is not the cause.
+            var needsCompression = !MayCompress(known.IsEncrypted) && value.Length > StateSize.LimitOf(doozer) / 2;
+            throw Rejections.Report(stateName, grainId, exception, hasEvents: joint is not null, needsCompression);
+        }
+
+        grainState.RecordExists = true;
+        Rejections.WarnIfNearLimit(stateName, grainId, "as stored", value.Length, StateSize.LimitOf(doozer));
+        if (MayCompress(known.IsEncrypted))
+        {
+            Rejections.WarnIfNearLimit(stateName, grainId, "before compression", known.Length, ValueCodec.MaxBytes);
+        }
+
+        Task<TransactionResult> WriteAtAsync(Revision expected, bool encrypt)
+        {
+            value = Codec.Encode(path, plain, ShouldCompress(plain.Span, encrypt), encrypt, out var encoding);
+            known = new(plain.Span, encoding);
+            var isRecorded = IssuedEtags.HasNameRecord(grainState, expected);
+            return CommitAsync(isRecorded ? null : CreateNameRecord(stateName, grainId, path, encrypt), record =>
+            {
+                hasNameRecord = isRecorded || record is not null;
+                var transaction = CreateTransaction(path, expected, value, record);
+                return joint?.CommitAsync(doozer, transaction, cancellationToken)
+                    ?? doozer.CommitAsync(transaction, null, cancellationToken);
+            });
+        }
+    }
+
+    private NameRecord? CreateNameRecord(string stateName, GrainId grainId, string path, bool encrypt)
     {
         if (OrleansFiles.FindNameRecord(path) is not { } record)
         {
             return null;
         }
 
-        return new(record, Codec.Encode(record, NameRecord.Format(grainId, stateName), compress: false, Encrypt));
+        return new(record, Codec.Encode(record, NameRecord.Format(grainId, stateName), compress: false, encrypt));
     }
 
     private T? Deserialize<T>(string stateName, GrainId grainId, DoozerEntry file, out KnownState known)
@@ -297,35 +316,52 @@ internal sealed class DoozerGrainStorage(
             throw ReportSerializerFailure(
                 grainId,
                 exception,
-                isSecret: Encrypt || ValueCodec.IsEncrypted(file.Value.Span),
+                isSecret: Encrypt == true || ValueCodec.IsEncrypted(file.Value.Span),
                 $"The state '{stateName}' of grain {grainId} cannot be read from {file.Path} at revision {file.Revision}",
-                "Correct the file or roll it back. If its value is right, check that the state's classes still match it and have "
-                    + "[GenerateSerializer].");
+                "If a class was renamed or moved, map its stored name with a SerializationBinder, as 'Change a state class' in "
+                    + "the providers reference shows; [Alias] does not apply to JSON. Otherwise, check that the classes match "
+                    + "the value and have [GenerateSerializer], or correct the file or roll it back.");
         }
     }
 
-    private ReadOnlyMemory<byte> Serialize<T>(string stateName, GrainId grainId, string path, T state, out KnownState known)
+    private ReadOnlyMemory<byte> Serialize<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
     {
+        ReadOnlyMemory<byte> plain;
         try
         {
-            var plain = serializer.SerializeToBytes(state);
-            var value = Codec.Encode(path, plain, ShouldCompress(plain.Span), Encrypt, out var encoding);
-            known = new(plain.Span, encoding);
-            return value;
-        }
-        catch (ValueCodecException exception)
-        {
-            throw Rejections.Report(grainId, $"The state '{stateName}' of grain {grainId} was not written: {exception.Message}.");
+            plain = serializer.SerializeToBytes(grainState.State);
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
-            throw ReportSerializerFailure(
-                grainId,
-                exception,
-                isSecret: Encrypt,
-                $"The state '{stateName}' of grain {grainId} was not written, because it cannot be serialized",
-                "Change the state's classes or the storage's serializer.");
+            throw Report(exception, "it cannot be serialized", "Change the state's classes or the storage's serializer.");
         }
+
+        // Orleans' JSON serializer writes classes that it refuses to read.
+        if (grainState.State?.GetType() is { } type && (ReadsBackEveryWrite || !_readableTypes.ContainsKey(type)))
+        {
+            try
+            {
+                serializer.Deserialize<T>(plain);
+            }
+            catch (Exception exception) when (exception is not OutOfMemoryException)
+            {
+                throw Report(
+                    exception,
+                    "it could not be read again",
+                    $"Give {type} and the classes that it contains [GenerateSerializer], or change the storage's serializer.");
+            }
+
+            _readableTypes.TryAdd(type, true);
+        }
+
+        return plain;
+
+        OrleansException Report(Exception cause, string reason, string remedy) => ReportSerializerFailure(
+            grainId,
+            cause,
+            isSecret: (Encrypt ?? IssuedEtags.IsEncrypted(grainState)) != false,
+            $"The state '{stateName}' of grain {grainId} was not written, because {reason}",
+            remedy);
     }
 
     private OrleansException ReportSerializerFailure(

@@ -17,11 +17,12 @@ public sealed class DoozerGrainStorageOptions : IStorageProviderSerializerOption
     public string? Store { get; set; }
 
     /// <summary>Gets or sets whether states are encrypted when they are written. A silo without a key then does not start.
-    /// Give all silos the key first. The default is false.</summary>
-    public bool Encrypt { get; set; }
+    /// Give all silos the key first. The default, null, keeps an encrypted state encrypted, and writes others in plaintext.
+    /// Only false replaces ciphertext with plaintext.</summary>
+    public bool? Encrypt { get; set; }
 
     /// <summary>Gets or sets whether states are compressed when they are written. Plain and compressed states are always
-    /// readable. The default, null, compresses unless <see cref="Encrypt"/> is set, because a compressed size can reveal a
+    /// readable. The default, null, compresses unless the state is encrypted, because a compressed size can reveal a
     /// secret. It also skips a state that fits easily and has few repetitions, such as an image; true compresses those too.
     /// </summary>
     public bool? Compress { get; set; }

@@ -18,6 +18,18 @@ internal static class IssuedEtags
     /// <summary>Returns the state that a holder's ETag stands for, or null if this process did not issue that instance.</summary>
     public static KnownState? Find<T>(IGrainState<T> holder) => FindEntry(holder)?.State;
 
+    /// <summary>Determines whether a holder's state is encrypted, or was before the holder cleared it.</summary>
+    /// <returns>Null if only the file shows that, as after a migration.</returns>
+    public static bool? IsEncrypted<T>(IGrainState<T> holder)
+    {
+        if (FindEntry(holder) is { } entry)
+        {
+            return entry.State?.IsEncrypted ?? entry.WasEncrypted;
+        }
+
+        return StateEtag.Parse(holder.ETag) is { HasState: true } ? null : false;
+    }
+
     /// <summary>Determines whether a holder wrote a revision, and had committed the name record by then.</summary>
     public static bool HasNameRecord<T>(IGrainState<T> holder, Revision revision) => FindEntry(holder)?.NamedAt == revision;
 
@@ -47,6 +59,24 @@ internal static class IssuedEtags
         holder.ETag = entry.Etag;
     }
 
+    /// <summary>Gives a holder the ETag of the tombstone that it has written.</summary>
+    public static void IssueAfterClear<T>(IGrainState<T> holder, Revision revision, bool wasEncrypted)
+    {
+        var etag = new StateEtag(revision, IsCleared: true).ToString();
+        Entries.Add(etag, new() { Etag = etag, State = null, WasEncrypted = wasEncrypted });
+        holder.ETag = etag;
+    }
+
+    /// <summary>Gives a holder the ETag of a tombstone or a missing file. That of its own tombstone keeps its entry.</summary>
+    public static void IssueAfterEmptyRead<T>(IGrainState<T> holder, Revision? tombstone)
+    {
+        var etag = tombstone is { } revision ? new StateEtag(revision, IsCleared: true).ToString() : null;
+        if (holder.ETag != etag)
+        {
+            holder.ETag = etag;
+        }
+    }
+
     private static Entry? FindEntry<T>(IGrainState<T> holder) => FindAt(holder, holder.ETag) ?? FindAt(holder.ETag, holder.ETag);
 
     private static Entry? FindAt(object? key, string? etag)
@@ -73,7 +103,11 @@ internal static class IssuedEtags
     {
         public required string Etag { get; set; }
 
-        public required KnownState State { get; set; }
+        /// <summary>Gets or sets the state, or null for a tombstone.</summary>
+        public required KnownState? State { get; set; }
+
+        /// <summary>Gets whether a tombstone has replaced an encrypted state.</summary>
+        public bool WasEncrypted { get; init; }
 
         /// <summary>Gets or sets the revision of the holder's last write, if a name record without a lease existed.</summary>
         public Revision? NamedAt { get; set; }

@@ -24,6 +24,8 @@ internal readonly struct KnownState
     /// <summary>Gets the size of the bytes before any encoding.</summary>
     public int Length { get; }
 
+    public bool IsEncrypted => _encoding.KeyId is not null;
+
     /// <summary>
     /// Determines whether a later revision only re-encoded this state. Equal bytes alone do not show that, because an activation
     /// that writes them again must still fence the others.

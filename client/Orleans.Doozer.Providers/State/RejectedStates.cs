@@ -27,10 +27,24 @@ internal sealed partial class RejectedStates(string storage, ILogger logger, Tim
     }
 
     /// <summary>Reports a state that exceeds one of the store's limits.</summary>
-    public OrleansException Report(string stateName, GrainId grain, DoozerException rejection) => Report(
-        grain,
-        $"The state '{stateName}' of grain {grain} was not written: {rejection.Message}. {DescribeRemedy(grain, rejection)}",
-        rejection);
+    /// <param name="stateName">The state's name.</param>
+    /// <param name="grain">The grain.</param>
+    /// <param name="rejection">The store's error.</param>
+    /// <param name="hasEvents">Whether the write carries a commit, whose errors name their own remedies.</param>
+    /// <param name="needsCompression">Whether the state is large, and the settings keep it uncompressed.</param>
+    public OrleansException Report(
+        string stateName, GrainId grain, DoozerException rejection, bool hasEvents = false, bool needsCompression = false)
+    {
+        var failure = hasEvents ? "and its events were not written" : "was not written";
+        var message = $"The state '{stateName}' of grain {grain} {failure}: {rejection.Message}.";
+        if (needsCompression && !rejection.IsThrottled)
+        {
+            message += $" The storage '{storage}' does not compress this state, because it is encrypted or compression is off. "
+                + "It may fit if you set the storage's Compress, or Orleans:Doozer:CompressState, to true.";
+        }
+
+        return Report(grain, hasEvents ? message : $"{message} {DescribeRemedy(grain, rejection)}", rejection);
+    }
 
     /// <summary>Creates the error, and logs it at most once a minute for each grain.</summary>
     public OrleansException Report(GrainId grain, string message, Exception? cause = null)
@@ -68,9 +82,8 @@ internal sealed partial class RejectedStates(string storage, ILogger logger, Tim
                 + $"{storage}.";
         }
 
-        return "If the state itself is too large even with compression, use a database or blob storage provider for it; "
-            + "encryption adds a third, and compresses only if the storage's Compress (CompressState for embedded silos) is "
-            + "true. Doozer is designed for small state, and not for data that keeps growing, such as an event log.";
+        return "If the state itself is too large even with compression, use a database or blob storage provider for it. "
+            + "Doozer is designed for small state, and not for data that keeps growing, such as an event log.";
     }
 
     [LoggerMessage(1, LogLevel.Error, "{Rejection}")]

@@ -7,6 +7,8 @@ internal readonly record struct StateEtag(Revision Revision, bool IsCleared = fa
 {
     private const string Cleared = "-cleared";
 
+    public bool HasState => !IsCleared && Revision != Revision.Missing;
+
     public override string ToString() => IsCleared ? Revision + Cleared : Revision.ToString();
 
     /// <summary>Parses an ETag, or returns null if this provider did not issue it. An empty ETag means no file.</summary>

@@ -3,7 +3,10 @@ using Orleans.Storage;
 namespace Orleans.Doozer;
 
 /// <summary>Changes a state's file only if it still has the state that an ETag stands for, in whichever encoding.</summary>
-internal sealed class StateWriter(IDoozer doozer, ValueCodec codec)
+/// <param name="doozer">The store.</param>
+/// <param name="codec">The storage's codec.</param>
+/// <param name="encrypts">Whether changes are encrypted, or null to encrypt those that replace an encrypted state.</param>
+internal sealed class StateWriter(IDoozer doozer, ValueCodec codec, bool? encrypts)
 {
     // One run of 'doozer encrypt' rewrites an unchanged file once.
     private const int MaxReencodings = 4;
@@ -11,12 +14,12 @@ internal sealed class StateWriter(IDoozer doozer, ValueCodec codec)
     /// <summary>Makes a conditional write, and repeats it if only the file's encoding has changed.</summary>
     /// <param name="state">The state and its file.</param>
     /// <param name="holder">Has the caller's ETag.</param>
-    /// <param name="write">Commits the change if the file is at a revision.</param>
+    /// <param name="write">Commits the change if the file is at a revision, and encrypts it if asked to.</param>
     /// <param name="cancellationToken">Cancels the read after a conflict.</param>
     /// <returns>The revision of the change.</returns>
     /// <exception cref="InconsistentStateException">The state has changed.</exception>
     public async Task<Revision> WriteAsync<T>(
-        StoredState state, IGrainState<T> holder, Func<Revision, Task<TransactionResult>> write,
+        StoredState state, IGrainState<T> holder, Func<Revision, bool, Task<TransactionResult>> write,
         CancellationToken cancellationToken)
     {
         var etag = holder.ETag;
@@ -26,16 +29,18 @@ internal sealed class StateWriter(IDoozer doozer, ValueCodec codec)
             throw Conflict(state, etag);
         }
 
-        var written = await write(expected.Revision).ConfigureAwait(false);
+        var encrypt = encrypts ?? IssuedEtags.IsEncrypted(holder)
+            ?? await IsEncryptedAsync(state.Path, cancellationToken).ConfigureAwait(false);
+        var written = await write(expected.Revision, encrypt).ConfigureAwait(false);
         if (!written.Succeeded && expected.IsCleared)
         {
             // The tombstone has expired, unless another activation overwrote it.
-            written = await write(Revision.Missing).ConfigureAwait(false);
+            written = await write(Revision.Missing, encrypt).ConfigureAwait(false);
         }
 
         for (var attempt = 0; !written.Succeeded; attempt++)
         {
-            if (expected.IsCleared || expected.Revision == Revision.Missing || attempt == MaxReencodings)
+            if (!expected.HasState || attempt == MaxReencodings)
             {
                 throw Conflict(state, etag);
             }
@@ -64,7 +69,7 @@ internal sealed class StateWriter(IDoozer doozer, ValueCodec codec)
             }
 
             known = stored;
-            written = await write(file.Revision).ConfigureAwait(false);
+            written = await write(file.Revision, encrypts ?? stored.IsEncrypted).ConfigureAwait(false);
         }
 
         return written.Revision;
@@ -75,6 +80,10 @@ internal sealed class StateWriter(IDoozer doozer, ValueCodec codec)
             + "Another activation or an operator changed or deleted it, or the store was restored or replaced. "
             + $"{detail}Orleans deactivates the grain, and the next call reloads the state.",
         storedEtag: null, currentEtag: etag);
+
+    private async Task<bool> IsEncryptedAsync(string path, CancellationToken cancellationToken) =>
+        await doozer.GetAsync(path, default, cancellationToken).ConfigureAwait(false) is { } file
+        && ValueCodec.IsEncrypted(file.Value.Span);
 
     /// <summary>
     /// Returns the value before a file's last change, if the history still has it. Only that shows which state the ETag of a

@@ -80,7 +80,7 @@ internal sealed partial class StreamEncryption(StreamStore store, SiloSurvey? su
     public async Task UpdateMarkerAsync(SiloRoles roles, CancellationToken cancellationToken)
     {
         var marker = await store.Client.GetAsync(Path, default, cancellationToken).ConfigureAwait(false);
-        if (marker is not null && roles.ForbidEncryption)
+        if (marker is not null && roles.ForbidEncryption && (roles.HasEarlierReader || IsTurnedOff(marker)))
         {
             await store.Client.If(Path).IsAt(marker.Revision).Delete(Path).CommitAsync(cancellationToken).ConfigureAwait(false);
         }
@@ -95,6 +95,9 @@ internal sealed partial class StreamEncryption(StreamStore store, SiloSurvey? su
             LogDeferred(logger, store.Provider);
         }
     }
+
+    // Losing a setting must not end encryption. That takes false, or 'doozer encrypt --undo' of the file.
+    private bool IsTurnedOff(DoozerEntry marker) => store.Keys.IsTurnedOff || !ValueCodec.IsEncrypted(marker.Value.Span);
 
     private bool HasRetiredKey(Task<EncryptionMarker> marker) =>
         marker is { IsCompletedSuccessfully: true, Result.KeyId: { } id } && !Codec.HasKey(id);

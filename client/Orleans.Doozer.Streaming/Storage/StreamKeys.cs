@@ -7,6 +7,9 @@ namespace Orleans.Doozer.Streaming;
 /// <param name="Codec">The codec with the provider's keys.</param>
 internal sealed record StreamKeys(bool Encrypts, ValueCodec Codec)
 {
+    /// <summary>Gets whether a setting is false. Without one, a silo leaves the provider's encryption as it is.</summary>
+    public bool IsTurnedOff { get; init; }
+
     /// <summary>Reads a provider's options, whose defaults follow the silo's Doozer grain storages.</summary>
     public static StreamKeys Of(IServiceProvider services, string provider)
     {
@@ -18,8 +21,15 @@ internal sealed record StreamKeys(bool Encrypts, ValueCodec Codec)
 
         // A silo that does not encrypt needs the keys too, because other silos may encrypt, or may have done so.
         StorageEncryption[] storages = [.. services.GetServices<StorageEncryption>()];
-        var storage = Array.Find(storages, static each => each.IsOn) ?? Array.Find(storages, static each => each.Keys != null);
-        return new(options.Encrypt ?? storage is { IsOn: true }, ValueCodec.Create(options.EncryptionKeys ?? storage?.Keys));
+        var encrypting = Array.Find(storages, static each => each.IsOn == true);
+        var keys = options.EncryptionKeys ?? (encrypting ?? Array.Find(storages, static each => each.Keys != null))?.Keys;
+
+        // One storage that is exempt from encryption does not speak for the events.
+        var areStoragesOff = storages.Length > 0 && Array.TrueForAll(storages, static each => each.IsOn == false);
+        return new(options.Encrypt ?? encrypting is not null, ValueCodec.Create(keys))
+        {
+            IsTurnedOff = !options.Encrypt ?? areStoragesOff,
+        };
     }
 
     /// <exception cref="OrleansConfigurationException">This silo must encrypt, and has no key.</exception>

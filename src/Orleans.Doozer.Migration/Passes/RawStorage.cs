@@ -48,8 +48,10 @@ internal sealed class RawStorage(IGrainStorage storage)
 
         var content = doozer.Codec.Decrypt(path, file.Value);
         var plain = doozer.Codec.Decode(path, content);
-        var needsEncryption = doozer.Encrypt && !ValueCodec.IsEncrypted(file.Value.Span);
-        var needsCompression = doozer.ShouldCompress(plain.Span) && !ValueCodec.IsCompressed(content.Span)
+        var isEncrypted = ValueCodec.IsEncrypted(file.Value.Span);
+        var encrypts = doozer.Encrypt ?? isEncrypted;
+        var needsEncryption = encrypts && !isEncrypted;
+        var needsCompression = doozer.ShouldCompress(plain.Span, encrypts) && !ValueCodec.IsCompressed(content.Span)
             && doozer.Codec.Encode(path, plain, compress: true, encrypt: false).Length < plain.Length;
         return new(plain.ToArray(), new StateEtag(file.Revision).ToString(), needsEncryption || needsCompression);
     }

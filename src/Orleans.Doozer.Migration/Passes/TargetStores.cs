@@ -20,8 +20,9 @@ internal sealed class TargetStores(CopyScope scope, PassLog log)
             if (scope.Target[name].Doozer is { } storage)
             {
                 clients.Add(storage.Doozer);
-                log.Note($"Storage {name} is in the store '{storage.Doozer.Store}': compression is {OnOrOff(storage.Compress)}, "
-                    + $"encryption is {OnOrOff(storage.Encrypt)}");
+                var encrypts = storage.Encrypt == true;
+                log.Note($"Storage {name} is in the store '{storage.Doozer.Store}': "
+                    + $"compression is {OnOrOff(storage.MayCompress(encrypts))}, encryption is {OnOrOff(encrypts)}");
             }
         }
 
@@ -121,9 +122,17 @@ internal sealed class TargetStores(CopyScope scope, PassLog log)
             : string.Create(CultureInfo.InvariantCulture, $"{bytes / MiB:0.0} MiB");
     }
 
-    private static int Measure(DoozerGrainStorage storage, StateKey key, byte[] bytes) => bytes.Length > ValueCodec.MaxBytes
-        ? bytes.Length
-        : storage.Codec.Encode(storage.Files.Of(key.Grain, key.Name), bytes, storage.ShouldCompress(bytes), storage.Encrypt).Length;
+    private static int Measure(DoozerGrainStorage storage, StateKey key, byte[] bytes)
+    {
+        if (bytes.Length > ValueCodec.MaxBytes)
+        {
+            return bytes.Length;
+        }
+
+        var path = storage.Files.Of(key.Grain, key.Name);
+        var encrypts = storage.Encrypt == true;
+        return storage.Codec.Encode(path, bytes, storage.ShouldCompress(bytes, encrypts), encrypts).Length;
+    }
 
     private static Task<StoreLimits> ReadLimitsAsync(IDoozer client, CancellationToken cancellationToken) =>
         CopyException.RequireAsync(

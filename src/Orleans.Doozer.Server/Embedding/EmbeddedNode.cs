@@ -12,7 +12,7 @@ namespace Orleans.Doozer.Embedded;
 public static class EmbeddedNode
 {
     /// <summary>Reads the settings for the silo's grain storages.</summary>
-    public static (bool? Compress, bool Encrypt) ReadStateEncoding(ISiloBuilder builder, string sectionName)
+    public static (bool? Compress, bool? Encrypt) ReadStateEncoding(ISiloBuilder builder, string sectionName)
     {
         ArgumentNullException.ThrowIfNull(builder);
         var settings = new SiloSection(builder.Configuration, sectionName);

@@ -36,6 +36,112 @@ public sealed class EncodedStateTests(SingleNode shared) : IClassFixture<SingleN
         Assert.Equal("(cleared)", (await shared.Client.GetAsync(Path))!.Text);
     }
 
+    /// <summary>The steps follow an encrypted write of another silo, and precede the last change.</summary>
+    [Theory]
+    [InlineData(null, "read", "write", true)]
+    [InlineData(null, "read write", "write", true)]
+    [InlineData(null, "read copy write copy", "write", true)]
+    [InlineData(null, "read migrate", "write", true)]
+    [InlineData(null, "read", "clear", true)]
+    [InlineData(null, "read migrate", "clear", true)]
+    [InlineData(null, "read clear", "write", true)]
+    [InlineData(null, "read write clear read", "write", true)]
+    [InlineData(null, "read clear expire", "write", true)]
+    [InlineData(null, "decrypt read encrypt", "write", true)]
+    [InlineData(null, "decrypt read encrypt", "clear", true)]
+    [InlineData(null, "decrypt read migrate encrypt", "write", true)]
+    [InlineData(null, "read decrypt", "write", false)]
+    [InlineData(null, "decrypt read migrate", "write", false)]
+    [InlineData(null, "read clear activate read", "write", false)]
+    [InlineData(false, "read", "write", false)]
+    [InlineData(false, "read migrate", "clear", false)]
+    public async Task EncryptedState_IsChanged_StaysEncryptedUnlessThatIsTurnedOff(
+        bool? encrypt, string steps, string change, bool isEncrypted)
+    {
+        var grain = GrainId.Create("cart", new string('x', 300));
+        var path = _files.Of(grain, Name);
+        var storage = Storage(Codec, compress: null, encrypt);
+        var state = new GrainState<Cart>(new());
+        await Storage(Codec, encrypt: true).WriteStateAsync(Name, grain, new GrainState<Cart>(new()));
+
+        foreach (var step in steps.Split(' ').Append(change))
+        {
+            await RunAsync(step);
+        }
+
+        var names = await shared.Client.GetAsync(OrleansFiles.FindNameRecord(path)!);
+        Assert.Equal(isEncrypted, ValueCodec.IsEncrypted(names!.Value.Span));
+        if (change == "write")
+        {
+            Codec.Decode(path, (await shared.Client.GetAsync(path))!.Value, out var encoding);
+            Assert.Equal((isEncrypted, !isEncrypted), (encoding.KeyId is not null, encoding.IsCompressed));
+        }
+
+        async Task RunAsync(string step)
+        {
+            switch (step)
+            {
+                case "read":
+                    await storage.ReadStateAsync(Name, grain, state);
+                    break;
+                case "write":
+                    state.State = new() { Note = new('x', 1_000) };
+                    await storage.WriteStateAsync(Name, grain, state);
+                    break;
+                case "clear":
+                    await storage.ClearStateAsync(Name, grain, state);
+                    break;
+                case "expire":
+                    await shared.ExpireFilesAsync(_files.Root);
+                    break;
+                case "activate":
+                    state = new(new());
+                    break;
+                case "copy":
+                    // An event log keeps only the ETag's instance, and a migration only its text.
+                    state = new(new(), state.ETag);
+                    break;
+                case "migrate":
+                    state = new(new(), new(state.ETag.AsSpan()));
+                    break;
+                default:
+                    var file = (await shared.Client.GetAsync(path))!;
+                    var value = Codec.Encode(path, Codec.Decode(path, file.Value), compress: false, step == "encrypt");
+                    await shared.Client.SetAsync(path, value, file.Revision);
+                    break;
+            }
+        }
+    }
+
+    [Fact]
+    public async Task EncryptedState_MigratesToASiloWithoutSettingOrKey_IsNotWritten()
+    {
+        var state = new GrainState<Cart>(new());
+        await Storage(Codec, encrypt: true).WriteStateAsync(Name, Grain, state);
+        var migrated = new GrainState<Cart>(new(), new(state.ETag.AsSpan()));
+
+        var error = await Assert.ThrowsAsync<OrleansException>(
+            () => Storage(new(() => null), encrypt: null).WriteStateAsync(Name, Grain, migrated));
+
+        Assert.Contains(EncryptionKeys.FileVariable, error.Message, StringComparison.Ordinal);
+        Assert.True(ValueCodec.IsEncrypted((await shared.Client.GetAsync(Path))!.Value.Span));
+    }
+
+    [Theory]
+    [InlineData(null, true, true)]
+    [InlineData(null, null, true)]
+    [InlineData(false, false, true)]
+    [InlineData(true, null, false)]
+    public async Task State_FitsOnlyCompressed_IsWrittenOrTheErrorNamesTheSetting(bool? compress, bool? encrypt, bool fails)
+    {
+        var state = new GrainState<Cart>(new() { Note = new('x', 2 << 20) });
+        await Storage(Codec, compress: true, encrypt: true).WriteStateAsync(Name, Grain, state);
+
+        var error = await Record.ExceptionAsync(() => Storage(Codec, compress, encrypt).WriteStateAsync(Name, Grain, state));
+
+        Assert.Equal(fails ? true : null, error?.Message.Contains("CompressState", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task State_KeyIsMissing_FailsWithThePathAndTheKeyId()
     {
@@ -109,7 +215,7 @@ public sealed class EncodedStateTests(SingleNode shared) : IClassFixture<SingleN
         return state.State!;
     }
 
-    private DoozerGrainStorage Storage(ValueCodec codec, bool compress = false, bool encrypt = false) => new(
+    private DoozerGrainStorage Storage(ValueCodec codec, bool? compress = false, bool? encrypt = false) => new(
         shared.Client, _files, new CartSerializer(), shared.Cluster.GetService<IActivatorProvider>(0), new FakeTimeProvider())
     {
         Messages = shared.Cluster.GetService<Orleans.Serialization.Serializer>(0),

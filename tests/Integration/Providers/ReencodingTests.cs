@@ -108,9 +108,9 @@ public sealed class ReencodingTests(SingleNode shared) : IClassFixture<SingleNod
         var attempts = 0;
 
         await Assert.ThrowsAsync<InconsistentStateException>(() =>
-            new StateWriter(shared.Client, Codecs[0]).WriteAsync(new(path, Grain, Name), state, WriteLateAsync, default));
+            new StateWriter(shared.Client, Codecs[0], false).WriteAsync(new(path, Grain, Name), state, WriteLateAsync, default));
 
-        async Task<TransactionResult> WriteLateAsync(Revision expected)
+        async Task<TransactionResult> WriteLateAsync(Revision expected, bool encrypt)
         {
             attempts++;
             if (attempts <= 2)
@@ -149,11 +149,11 @@ public sealed class ReencodingTests(SingleNode shared) : IClassFixture<SingleNod
         var attempts = 0;
 
         await Assert.ThrowsAsync<InconsistentStateException>(() =>
-            new StateWriter(shared.Client, Codecs[0]).WriteAsync(new(path, Grain, Name), state, WriteLateAsync, default));
+            new StateWriter(shared.Client, Codecs[0], false).WriteAsync(new(path, Grain, Name), state, WriteLateAsync, default));
 
         Assert.Equal(5, attempts);
 
-        async Task<TransactionResult> WriteLateAsync(Revision expected)
+        async Task<TransactionResult> WriteLateAsync(Revision expected, bool encrypt)
         {
             attempts++;
             await ReencodeAsync(files, Encrypted, isDeclared: true);

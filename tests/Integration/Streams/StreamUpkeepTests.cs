@@ -280,6 +280,33 @@ public sealed class StreamUpkeepTests
         await application.Inbox.ExpectAsync("key", 0, 1, 2);
     }
 
+    [Theory]
+    [InlineData(null, null, null, false, true)]
+    [InlineData(null, false, null, false, true)]
+    [InlineData(null, false, false, false, false)]
+    [InlineData(false, null, null, false, false)]
+    [InlineData(null, null, null, true, false)]
+    public async Task Encryption_NoSiloRequestsIt_EndsOnlyIfItIsTurnedOffOrUndone(
+        bool? provider, bool? storage, bool? otherStorage, bool isUndone, bool stays)
+    {
+        await using var application = new StreamApplication
+        {
+            AddToSilo = silo => silo.AddDoozerStreams(Provider, streams => streams.Encrypt = provider).Services
+                .Configure<DoozerGrainStorageOptions>("Default", options => options.Encrypt = storage)
+                .Configure<DoozerGrainStorageOptions>("PubSubStore", options => options.Encrypt = otherStorage),
+        };
+        await application.StartAsync();
+        var silo = application.Cluster.Node(0).Services;
+        var marker = Batches.Files.EncryptionMarker;
+        var value = ValueCodec.Create(Batches.Keys).Encode(marker, new byte[1], compress: false, encrypt: !isUndone);
+        await application.Store.CreateAsync(marker, value);
+
+        await silo.GetRequiredKeyedService<StreamEncryption>(Provider)
+            .UpdateMarkerAsync(silo.GetRequiredKeyedService<SiloSurvey>(Provider).GetRoles(), default);
+
+        Assert.Equal(stays, (await application.Store.StatAsync(marker)).Exists);
+    }
+
     private static StreamApplication Encrypting(EncryptionKeys clientKeys, EncryptionKeys? keys = null, bool isOn = true) => new()
     {
         AttemptTime = TimeSpan.FromMilliseconds(100),

@@ -17,7 +17,7 @@ public sealed class StateSettingsTests : IDisposable
     [InlineData("PubSubStore", true, true)]
     [InlineData("photos", false, true)]
     [InlineData("prices", true, false)]
-    public async Task Settings_OfTheSilo_ApplyUnlessAStorageHasItsOwn(string storage, bool? compress, bool encrypt)
+    public async Task Settings_OfTheSilo_ApplyUnlessAStorageHasItsOwn(string storage, bool? compress, bool? encrypt)
     {
         await using var services = CreateBuilder().Services.BuildServiceProvider();
 

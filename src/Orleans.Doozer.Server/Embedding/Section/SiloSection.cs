@@ -60,7 +60,7 @@ internal sealed class SiloSection(IConfiguration configuration, string name)
 
     public bool? CompressState => ReadFlag(Setting.CompressState);
 
-    public bool EncryptState => ReadFlag(Setting.EncryptState) ?? false;
+    public bool? EncryptState => ReadFlag(Setting.EncryptState);
 
     public long? HistoryBytes => Read(Setting.HistoryBytes) is { } text ? ParseSize(Setting.HistoryBytes, text) : null;
 

@@ -48,6 +48,30 @@ public sealed class CommitRouteTests : IsolatedStoreTest
         await application.ExpectAsync<NamedStateGrain>(Key, 1, 1);
     }
 
+    [Fact]
+    public async Task Commit_SiloHasLostItsSettings_KeepsTheStateAndTheEventsEncrypted()
+    {
+        bool? encrypts = true;
+        await using var application = await CommitApplication.StartAsync(
+            silo => silo.Services.ConfigureAll<DoozerGrainStorageOptions>(
+                storage => (storage.Encrypt, storage.EncryptionKeys) = (encrypts, Batches.Keys)),
+            configure: options => options.OnDisk = true);
+        await application.RunAsync<NamedStateGrain>(Key, grain => grain.StepAsync());
+        encrypts = null;
+        await application.Streams.Cluster.RestartNodeAsync(0);
+        var roles = application.Silo.GetRequiredKeyedService<SiloSurvey>(Provider).GetRoles();
+        await application.Silo.GetRequiredKeyedService<StreamEncryption>(Provider).UpdateMarkerAsync(roles, default);
+
+        await application.RunAsync<NamedStateGrain>(Key, grain => grain.StepAsync());
+
+        var commit = application.Scripts.Sent.Last(sent => sent.Then[0].Kind == WriteKind.Append);
+        Assert.Equal([true, true], commit.Then.Select(write => ValueCodec.IsEncrypted(write.Value.Span)));
+        await application.Streams.Inbox.ExpectAsync(Key, 1, 2);
+        await ThrowsAsync(() => application.RunAsync<NamedStateGrain>(Key, CommitLargeStateAsync), "CompressState");
+
+        static Task CommitLargeStateAsync(ICommitter grain) => grain.CommitAsync(_ => grain.Box.Text = new('x', 2 << 20));
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

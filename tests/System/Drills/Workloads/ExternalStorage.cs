@@ -20,7 +20,7 @@ internal static class ExternalStorage
             {
                 storage.Store = store;
                 storage.Encrypt = run.Cluster.Hosts.HasFlag(Hosts.Encryption);
-                storage.EncryptionKeys = storage.Encrypt ? EncryptionKeys.Parse(EncryptionKeys.Generate()) : null;
+                storage.EncryptionKeys = storage.Encrypt == true ? EncryptionKeys.Parse(EncryptionKeys.Generate()) : null;
             }));
         });
         var application = builder.Build();
