@@ -35,6 +35,20 @@ public sealed record DoozerEntry(
     [Id(4)]
     public string? Author { get; init; }
 
+    /// <summary>
+    /// Gets the deadline of an expiring file by the store's clock, or null for a file that is persistent or bound to a lease. The
+    /// file stays readable until the leader has deleted it.
+    /// </summary>
+    public DateTimeOffset? ExpiresAt
+    {
+        get => Expiry.FindTime(new(Lease));
+        init => Lease = Expiry.At(value).Value;
+    }
+
+    /// <summary>Gets the value of the file's <see cref="LeaseId"/>, which may be a deadline.</summary>
+    [Id(5)]
+    internal long Lease { get; init; }
+
     [Id(3)]
     internal long TimeMs { get; init; }
 
@@ -81,6 +95,17 @@ public readonly record struct DoozerStat([property: Id(0)] Revision Revision, [p
     /// <summary>Gets the author of the file's last change (<see cref="DoozerEntry.Author"/>).</summary>
     [Id(3)]
     public string? Author { get; init; }
+
+    /// <summary>Gets the deadline of an expiring file (<see cref="DoozerEntry.ExpiresAt"/>).</summary>
+    public DateTimeOffset? ExpiresAt
+    {
+        get => Expiry.FindTime(new(Lease));
+        init => Lease = Expiry.At(value).Value;
+    }
+
+    /// <summary>Gets the value of the file's <see cref="LeaseId"/>, which may be a deadline.</summary>
+    [Id(4)]
+    internal long Lease { get; init; }
 
     [Id(2)]
     internal long TimeMs { get; init; }
@@ -134,11 +159,22 @@ public sealed record DoozerEvent(
     [Id(6)]
     public string? Author { get; init; }
 
+    /// <summary>Gets the deadline that the change gave the file (<see cref="DoozerEntry.ExpiresAt"/>).</summary>
+    public DateTimeOffset? ExpiresAt
+    {
+        get => Expiry.FindTime(new(Lease));
+        init => Lease = Expiry.At(value).Value;
+    }
+
+    /// <summary>Gets the value of the file's <see cref="LeaseId"/>, which may be a deadline.</summary>
+    [Id(7)]
+    internal long Lease { get; init; }
+
     [Id(5)]
     internal long TimeMs { get; init; }
 
     /// <summary>
-    /// Determines whether both are the same change. Time and author follow from the revision and are not compared.
+    /// Determines whether both are the same change. Time, author and deadline follow from the revision and are not compared.
     /// </summary>
     public bool Equals(DoozerEvent? other) =>
         other is not null && Kind == other.Kind && Path == other.Path && Value.Equals(other.Value)

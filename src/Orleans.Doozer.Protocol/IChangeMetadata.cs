@@ -8,12 +8,18 @@ internal interface IChangeMetadata
     string Author { set; }
 }
 
-internal sealed partial class Response : IChangeMetadata;
+/// <summary>A message that also carries the lease or the deadline of a file.</summary>
+internal interface IFileMetadata : IChangeMetadata
+{
+    long Lease { set; }
+}
 
-internal sealed partial class ReadAnswer : IChangeMetadata;
+internal sealed partial class Response : IFileMetadata;
 
-internal sealed partial class FileState : IChangeMetadata;
+internal sealed partial class ReadAnswer : IFileMetadata;
+
+internal sealed partial class FileState : IFileMetadata;
 
 internal sealed partial class HistoryChange : IChangeMetadata;
 
-internal sealed partial class TransactionFound : IChangeMetadata;
+internal sealed partial class TransactionFound : IFileMetadata;

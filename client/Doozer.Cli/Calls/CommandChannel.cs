@@ -36,13 +36,18 @@ internal class CommandChannel(Func<Request, CancellationToken, Task<Response>> s
             return new(default, null);
         }
 
-        return new(default, new(request.Path, file.Value.Memory, new(file.Rev)) { TimeMs = file.TimeMs, Author = file.Author });
+        return new(default, new(request.Path, file.Value.Memory, new(file.Rev))
+        {
+            TimeMs = file.TimeMs,
+            Author = file.Author,
+            Lease = file.Lease,
+        });
     }
 
     public override async Task<StatReply> Stat(PathRequest request, CancellationToken cancellationToken)
     {
         Response found = await RequireAsync(CreateRead(DoozerVerb.Stat, request), cancellationToken);
-        return new(default, new(new(found.Rev), found.Len) { TimeMs = found.TimeMs, Author = found.Author });
+        return new(default, new(new(found.Rev), found.Len) { TimeMs = found.TimeMs, Author = found.Author, Lease = found.Lease });
     }
 
     public override async Task<ReadStatus> Position(DoozerRead read, CancellationToken cancellationToken)

@@ -25,6 +25,7 @@ internal sealed class StatCommand : Verb
 
           --long  also print the time and author of the last change:
                   <rev> <len> <time> <author>
+                  and, on standard error, when an expiring file will be deleted
 
         """ + StampText.Help;
 
@@ -43,6 +44,13 @@ internal sealed class StatCommand : Verb
         string first = stat.IsDirectory ? "d" : stat.Revision.Value.ToString(CultureInfo.InvariantCulture);
         string stamp = context.Get(Long) ? $" {StampText.Time(stat.TimeMs)} {StampText.Author(stat.Author)}" : "";
         context.Output.Write(string.Create(CultureInfo.InvariantCulture, $"{first} {stat.Length}{stamp}\n"));
+        if (context.Get(Long) && stat.ExpiresAt is { } deadline)
+        {
+            // Scripts parse the line on standard output, which ends with the author.
+            await context.Output.FlushAsync(cancellationToken);
+            context.Console.WriteError($"expires at {StampText.Time(deadline.ToUnixTimeMilliseconds())}");
+        }
+
         return ExitCode.Success;
     }
 }

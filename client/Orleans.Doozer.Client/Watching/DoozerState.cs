@@ -47,6 +47,7 @@ public sealed record DoozerState(
                 {
                     TimeMs = change.TimeMs,
                     Author = change.Author,
+                    Lease = change.Lease,
                 };
             }
             else
@@ -76,6 +77,7 @@ public sealed record DoozerState(
             {
                 TimeMs = file.TimeMs,
                 Author = file.Author,
+                Lease = file.Lease,
             });
         return new(revision, now, [.. gone, .. changed]);
     }

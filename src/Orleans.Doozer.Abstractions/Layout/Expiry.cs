@@ -44,4 +44,11 @@ internal static class Expiry
 
     /// <summary>Returns the time of a deadline, in Unix milliseconds.</summary>
     public static long TimeOf(LeaseId deadline) => deadline.Value & MaxMs;
+
+    /// <summary>Returns the deadline in a stored file's lease, or null if it has none.</summary>
+    public static DateTimeOffset? FindTime(LeaseId lease) => Contains(lease) ? StoreTime.FromMs(TimeOf(lease)) : null;
+
+    /// <summary>Returns the ID of a deadline, or none for null.</summary>
+    public static LeaseId At(DateTimeOffset? time) =>
+        time is null ? LeaseId.None : new(Prefix | Math.Clamp(StoreTime.ToMs(time), 1, MaxMs));
 }

@@ -64,7 +64,12 @@ internal sealed class PageEncoder
 
     private static FileChange ToMessage(DoozerEvent change)
     {
-        var entry = new DoozerEntry(change.Path, change.Value, change.Revision) { Time = change.Time, Author = change.Author };
+        var entry = new DoozerEntry(change.Path, change.Value, change.Revision)
+        {
+            Time = change.Time,
+            Author = change.Author,
+            Lease = change.Lease,
+        };
         var message = new FileChange { Kind = (int)change.Kind, File = PageVerbs.ToState(entry) };
         if (change.Previous is { } previous)
         {

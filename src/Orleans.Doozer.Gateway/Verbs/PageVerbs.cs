@@ -65,7 +65,7 @@ internal static class PageVerbs
             case ReadKind.Stat:
                 var stat = await session.Reads.StatAsync(path, session.Aborted);
                 var metadata = new ReadAnswer { Rev = stat.Stat.Revision.Value, Len = stat.Stat.Length };
-                return Answer(request, stat.Status, metadata.With(stat.Stat.Time, stat.Stat.Author));
+                return Answer(request, stat.Status, metadata.With(stat.Stat));
             case ReadKind.Names:
                 var waitMs = call.WaitMs > 0 && request.TryMarkWaiting(1) ? call.WaitMs : 0;
                 var names = await session.Reads.ListAsync(
@@ -111,7 +111,7 @@ internal static class PageVerbs
     /// <summary>Converts a file to its wire format for READ and FOLLOW.</summary>
     public static FileState ToState(DoozerEntry file) =>
         new FileState { Path = file.Path, Value = UnsafeByteOperations.UnsafeWrap(file.Value), Rev = file.Revision.Value }
-            .With(file.Time, file.Author);
+            .With(file.Time, file.Author).WithLease(file.Lease);
 
     private static ReadAnswer ToAnswer(ListReply list)
     {

@@ -24,10 +24,12 @@ internal static class ReadVerbs
             return refusal;
         }
 
-        var content = (await request.ReadAsync(path)).Get(path);
+        var view = await request.ReadAsync(path);
+        var content = view.Get(path);
         return content.Revision == Revision.Directory
             ? ErrorResponses.Of(DoozerErrorCode.IsDirectory)
-            : new() { Rev = content.Revision.Value, Value = UnsafeByteOperations.UnsafeWrap(content.Value) };
+            : new Response { Rev = content.Revision.Value, Value = UnsafeByteOperations.UnsafeWrap(content.Value) }
+                .WithLease(view.LeaseOf(path).Value);
     }
 
     /// <summary>Returns the metadata of a path. A request without a path is treated as one for a missing file.</summary>
@@ -40,7 +42,7 @@ internal static class ReadVerbs
         }
 
         var stat = (await request.ReadAsync(path)).Stat(path);
-        return new Response { Len = stat.Length, Rev = stat.Revision.Value }.With(stat.Time, stat.Author);
+        return new Response { Len = stat.Length, Rev = stat.Revision.Value }.With(stat);
     }
 
     /// <summary>Returns the name at an offset in a directory.</summary>

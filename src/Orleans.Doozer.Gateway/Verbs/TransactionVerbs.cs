@@ -147,8 +147,7 @@ internal static class TransactionVerbs
         long valueBytes = request.Session.Options.MaxValueBytes;
         foreach (var found in reply.Found ?? [])
         {
-            var read = new TransactionFound { Rev = found.Stat.Revision.Value, Len = found.Stat.Length }
-                .With(found.Stat.Time, found.Stat.Author);
+            var read = new TransactionFound { Rev = found.Stat.Revision.Value, Len = found.Stat.Length }.With(found.Stat);
             valueBytes -= found.Value.Length;
             if (valueBytes >= 0)
             {

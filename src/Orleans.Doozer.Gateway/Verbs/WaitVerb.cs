@@ -51,4 +51,20 @@ internal static class WaitVerb
 
         return message;
     }
+
+    /// <summary>Adds the time, the author and the lease of a file, if it has them.</summary>
+    public static T With<T>(this T message, DoozerStat file)
+        where T : IFileMetadata => message.With(file.Time, file.Author).WithLease(file.Lease);
+
+    /// <summary>Adds the lease or the deadline of an ephemeral file.</summary>
+    public static T WithLease<T>(this T message, long lease)
+        where T : IFileMetadata
+    {
+        if (lease != 0)
+        {
+            message.Lease = lease;
+        }
+
+        return message;
+    }
 }

@@ -39,6 +39,7 @@ internal record HistoryRecord(
         {
             TimeMs = Stamp.TimeMs,
             Author = authors.Find(Stamp, Revision),
+            Lease = File.Lease.Value,
         };
 
     /// <summary>The record of a state whose change is not known.</summary>

@@ -90,6 +90,7 @@ public sealed class StoreView
         {
             TimeMs = file.Stamp.TimeMs,
             Author = Authors.Names.Find(file.Stamp, file.Revision),
+            Lease = file.Lease.Value,
         };
     }
 

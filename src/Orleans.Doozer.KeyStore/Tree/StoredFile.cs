@@ -83,8 +83,9 @@ internal readonly struct StoredFile
         return offset;
     }
 
-    public DoozerEntry? ToEntry(string path, AuthorNames authors) =>
-        Exists ? new(path, Value, Revision) { TimeMs = Stamp.TimeMs, Author = authors.Find(Stamp, Revision) } : null;
+    public DoozerEntry? ToEntry(string path, AuthorNames authors) => Exists
+        ? new(path, Value, Revision) { TimeMs = Stamp.TimeMs, Author = authors.Find(Stamp, Revision), Lease = Lease.Value }
+        : null;
 
     private long NumberAt(int position) => BinaryPrimitives.ReadInt64LittleEndian(_content.AsSpan(_offset + position));
 }

@@ -70,14 +70,15 @@ internal sealed record TreeEntry(
 internal sealed record TreeReply(long At, string Path, int Count, bool More, IReadOnlyList<TreeEntry> Entries);
 
 internal sealed record FoundFile(
-    string Path, long Revision, int Length, string? Encoding, string? Content, bool? Truncated, long? Time, string? Author)
-    : ValueFields(Content, Truncated);
+    string Path, long Revision, int Length, string? Encoding, string? Content, bool? Truncated, long? Time, string? Author,
+    long? Expires) : ValueFields(Content, Truncated);
 
 internal sealed record FindReply(long At, string Glob, bool More, string? Next, IReadOnlyList<FoundFile> Files);
 
 internal sealed record FileInfoReply(
     long At, string Path, long Revision, int Length, string Encoding, string? Content, bool? Truncated,
-    long? Time = null, string? Author = null, bool? Ephemeral = null, bool? Writable = null) : ValueFields(Content, Truncated);
+    long? Time = null, string? Author = null, bool? Ephemeral = null, bool? Writable = null, long? Expires = null)
+    : ValueFields(Content, Truncated);
 
 internal sealed record FileVersion(
     long Revision, string Kind, int? Length = null, string? Encoding = null, string? Content = null, bool? Truncated = null,
@@ -88,8 +89,8 @@ internal sealed record HistoryReply(
 
 internal sealed record EventInfo(
     long Revision, string Kind, string Path, int? Length = null, string? Encoding = null, string? Content = null,
-    bool? Truncated = null, long? Previous = null, int? Changes = null, long? Time = null, string? Author = null)
-    : ValueFields(Content, Truncated);
+    bool? Truncated = null, long? Previous = null, int? Changes = null, long? Time = null, string? Author = null,
+    long? Expires = null) : ValueFields(Content, Truncated);
 
 internal sealed record EventsReply(long At, long Oldest, long From, long Next, IReadOnlyList<EventInfo> Events);
 

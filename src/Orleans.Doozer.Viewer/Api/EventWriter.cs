@@ -6,7 +6,12 @@ internal static class EventWriter
     /// <summary>Converts an event and subtracts its value preview from <paramref name="budget"/>. Once that budget is used up,
     /// the preview is empty.</summary>
     public static EventInfo Describe(DoozerEvent change, ref int budget) =>
-        DescribeChange(change, ref budget) with { Time = change.Time?.ToUnixTimeMilliseconds(), Author = change.Author };
+        DescribeChange(change, ref budget) with
+        {
+            Time = change.Time?.ToUnixTimeMilliseconds(),
+            Author = change.Author,
+            Expires = change.ExpiresAt?.ToUnixTimeMilliseconds(),
+        };
 
     private static EventInfo DescribeChange(DoozerEvent change, ref int budget)
     {

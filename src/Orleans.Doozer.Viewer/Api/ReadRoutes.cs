@@ -101,7 +101,7 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
             var described = includeValues ? file : null;
             files.Add(new(
                 file.Path, file.Revision.Value, file.Value.Length, value?.Encoding, value?.Value, value?.Truncated,
-                described?.Time?.ToUnixTimeMilliseconds(), described?.Author));
+                described?.Time?.ToUnixTimeMilliseconds(), described?.Author, described?.ExpiresAt?.ToUnixTimeMilliseconds()));
         }
 
         return new(view.Revision.Value, search.Pattern, more, more ? files[^1].Path : null, files);

@@ -105,6 +105,7 @@ internal static class StoreReader
         var value = ValuePreview.OfFile(file.Value.Span);
         return new(
             at, file.Path, file.Revision.Value, value.Length, value.Encoding, value.Value, value.Truncated,
-            file.Time?.ToUnixTimeMilliseconds(), file.Author, Ephemeral: lease.IsNone ? null : true);
+            file.Time?.ToUnixTimeMilliseconds(), file.Author, Ephemeral: lease.IsNone ? null : true,
+            Expires: Expiry.FindTime(lease)?.ToUnixTimeMilliseconds());
     }
 }

@@ -78,7 +78,7 @@ internal abstract class ProtocolChannel(RouteAnswer route) : IStoreChannel
         var call = TcpMessages.ToCall(ReadKind.Stat, request);
         var (status, answer) = await ReadAsync(call, cancellationToken).ConfigureAwait(false);
         var author = answer.HasAuthor ? answer.Author : null;
-        return new(status, new(new(answer.Rev), answer.Len) { TimeMs = answer.TimeMs, Author = author });
+        return new(status, new(new(answer.Rev), answer.Len) { TimeMs = answer.TimeMs, Author = author, Lease = answer.Lease });
     }
 
     public async Task<ListReply> List(PathRequest request, CancellationToken cancellationToken)
@@ -184,7 +184,8 @@ internal abstract class ProtocolChannel(RouteAnswer route) : IStoreChannel
             }
 
             var author = read.HasAuthor ? read.Author : null;
-            found[i] = new(paths[i], new(new(read.Rev), read.Len) { TimeMs = read.TimeMs, Author = author }, value);
+            var stat = new DoozerStat(new(read.Rev), read.Len) { TimeMs = read.TimeMs, Author = author, Lease = read.Lease };
+            found[i] = new(paths[i], stat, value);
         }
 
         return found;

@@ -97,8 +97,12 @@ internal static class TcpMessages
 
     public static ByteString ToBytes(Guid id) => ByteString.CopyFrom(id.ToByteArray());
 
-    public static DoozerEntry ToEntry(FileState file) =>
-        new(file.Path, file.Value.Memory, new(file.Rev)) { TimeMs = file.TimeMs, Author = file.HasAuthor ? file.Author : null };
+    public static DoozerEntry ToEntry(FileState file) => new(file.Path, file.Value.Memory, new(file.Rev))
+    {
+        TimeMs = file.TimeMs,
+        Author = file.HasAuthor ? file.Author : null,
+        Lease = file.Lease,
+    };
 
     public static DoozerEvent[] ToEvents(FollowAnswer answer) => [.. answer.Changes.Select(change => new DoozerEvent(
         (DoozerEventKind)change.Kind,
@@ -109,6 +113,7 @@ internal static class TcpMessages
     {
         TimeMs = change.File.TimeMs,
         Author = change.File.HasAuthor ? change.File.Author : null,
+        Lease = change.File.Lease,
     })];
 
     public static RefusedGlob[] ToRefused(WatchAnswer answer) =>
