@@ -1,0 +1,150 @@
+extern alias doozerd;
+
+using doozerd::Doozer.Silo;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Routing;
+using Orleans.Doozer.Viewer;
+
+namespace Orleans.Doozer.SystemTests.FileKinds;
+
+/// <summary>Crosses each <see cref="FileKind"/> with each route that copies, rewrites or deletes files.</summary>
+[Trait(Tier.Name, Tier.Ci)]
+public sealed class FileKindTests(TwoClusters clusters) : IClassFixture<TwoClusters>
+{
+    // Each letter is the outcome for one kind, in the order of FileKind:
+    // plain, leased, expiring, encrypted, compressed, versioned, cleared, in a transaction.
+    //   K  the route copies or changes the file, and keeps its property
+    //   U  it succeeds, and leaves the file untouched
+    //   R  it refuses, and changes nothing
+    //   C  it changes the property, because the user asked for exactly that
+    //   G  the file is gone, or is not copied
+    //   N  as G, and the output notes that the expiring file is in no text copy
+    private static readonly Dictionary<string, (string Outcomes, Func<Cell, Task> Run)> Rows = new()
+    {
+        ["doozer backup, doozerd restore"] = ("KGKKKKKK", Copies.RestoreAsync),
+        ["doozerd recover"] = ("KGKKKKKK", Copies.RecoverAsync),
+        ["doozerd dump, doozer load"] = ("KGNKKCGK", Copies.DumpBackupAsync),
+        ["doozer dump, doozer load"] = ("KGNKKCGK", Copies.DumpAsync),
+        ["doozer export, doozer import"] = ("KGNKRCGK", Copies.ExportAsync),
+
+        ["doozer load of the same value"] = ("URRRRURU", cell => cell.PipeAsync(cell.Line(Cell.Now), "load")),
+        ["doozer load --overwrite of the same value"] =
+            ("UCCRCUCU", cell => cell.PipeAsync(cell.Line(Cell.Now), "load", "--overwrite")),
+        ["doozer load --overwrite"] = ("KCCRCKCK", cell => cell.PipeAsync(cell.Line(Cell.Next), "load", "--overwrite")),
+        ["doozer import of the same value"] = ("URRURURU", cell => ImportAsync(cell, Cell.Now)),
+        ["doozer import --encrypt of the same value"] = ("CRRUCKRK", cell => ImportAsync(cell, Cell.Now, "--encrypt", "**")),
+        ["doozer import --overwrite of the same value"] = ("UCCUCUCU", cell => ImportAsync(cell, Cell.Now, "--overwrite")),
+        ["doozer import --overwrite"] = ("KCCKCKCK", cell => ImportAsync(cell, Cell.Next, "--overwrite")),
+        ["doozer import --prune"] = ("GUUGGKUG", cell =>
+            cell.PipeAsync("""{"other":"1"}""", "import", "-", "--prefix", cell.Directory, "--prune", "--force")),
+        ["doozer encrypt"] = ("CUKUCKUK", cell => cell.RunAsync("encrypt", cell.Glob)),
+        ["doozer encrypt --keep-compression"] = ("CUKUKKUK", cell => cell.RunAsync("encrypt", cell.Glob, "--keep-compression")),
+        ["doozer encrypt --undo"] = ("UUUCCUUU", cell => cell.RunAsync("encrypt", cell.Glob, "--undo")),
+        ["doozer touch"] = ("KKKKKKKK", cell => cell.RunAsync("touch", cell.Path)),
+        ["doozer put"] = ("KCCRCKCK", cell => cell.RunAsync("put", cell.Path, Cell.Next)),
+        ["doozer set"] = ("KCCRCKCK", cell => cell.RunAsync("set", cell.Path, $"{cell.Before.Revision}", Cell.Next)),
+        ["doozer add"] = ("RRRRRRRR", cell => cell.RunAsync("add", cell.Path, Cell.Next)),
+        ["doozer txn"] = ("KCCRCKCK", cell => cell.PipeAsync($"set {cell.Line(Cell.Next)}", "txn")),
+        ["doozer del"] = ("GGGGGKGG", cell => cell.RunAsync("del", cell.Path, $"{cell.Before.Revision}")),
+        ["doozer rm"] = ("GGGGGKGG", cell => cell.RunAsync("rm", cell.Path)),
+        ["doozer rm --recursive"] = ("GUNGGKUG", cell => cell.RunAsync("rm", "--recursive", cell.Directory)),
+        ["doozer delall"] = ("GUNGGKUG", cell => cell.RunAsync("delall", cell.Glob)),
+        ["doozer lease end"] = ("UGUUUUUU", cell => cell.RunAsync("lease", "end", $"{cell.Lease}")),
+        ["doozer versions purge"] = ("UUUUUCUU", cell => cell.RunAsync("versions", "purge", cell.Directory, "--force")),
+        ["doozer rollback"] = ("KRRRCKCR", cell => cell.RunAsync("rollback", cell.Directory, "--to", $"{cell.First}")),
+        ["doozer rollback of a deletion"] = ("KGGKKKGK", async cell =>
+            await cell.RunAsync("rollback", cell.Directory, "--to", $"{await cell.DeleteAsync()}")),
+
+        ["PUT /api/file"] = ("KCCRCKCK", cell => PutAsync(cell, edit: false)),
+        ["PUT /api/file as an edit"] = ("KKKRCKCK", cell => PutAsync(cell, edit: true)),
+        ["PUT /api/raw"] = ("KCCRCKCK", cell => cell.SendAsync(HttpMethod.Put, $"/api/raw?{cell.Query}", Cell.Next)),
+        ["DELETE /api/file"] = ("GGGGGKGG", cell => cell.SendAsync(HttpMethod.Delete, $"/api/file?{cell.Query}")),
+        ["DELETE /api/lease"] = ("UGUUUUUU", cell => cell.SendAsync(HttpMethod.Delete, $"/api/lease?lease={cell.Lease}")),
+        ["POST /api/transaction"] = ("KCCRCKCK", cell => cell.PostAsync(
+            "/api/transaction",
+            new { changes = new[] { new { path = cell.Path, revision = cell.Before.Revision.Value, value = Cell.Next } } })),
+        ["POST /api/restore of the named file"] = ("KRRRCKCC", cell => RestoreAsync(cell, cell.First, cell.Before.Revision)),
+        ["POST /api/restore of a deletion"] = ("KRRKKKRK", async cell =>
+            await RestoreAsync(cell, await cell.DeleteAsync(), Revision.Missing)),
+        ["POST /api/rollback"] = ("KRRRCKCR", cell =>
+            cell.PostAsync("/api/rollback", new { path = cell.Directory, revision = cell.First.Value })),
+        ["POST /api/rollback of a deletion"] = ("KGGKKKGK", async cell =>
+            await cell.PostAsync("/api/rollback", new { path = cell.Directory, revision = (await cell.DeleteAsync()).Value })),
+
+        ["IDoozer.SetAsync"] = ("KCCCCKCK", cell => cell.Client.SetAsync(cell.Path, Cell.Next, cell.Before.Revision)),
+        ["Counter"] = ("KKKRRKRK", cell => cell.AddAsync(new(cell.Client, cell.Path))),
+        ["Counter with a TTL"] = ("KKKRRKRK", cell => cell.AddAsync(new(cell.Client, cell.Path))),
+        ["Counter through a wrapper"] = ("KKKRRKRK", cell => cell.AddAsync(new(Wrapper.Of(cell.Client), cell.Path))),
+        ["Barrier.CloseAsync"] = ("UUUUUUUU", cell => new Barrier(cell.Client, cell.Path).CloseAsync()),
+        ["Barrier.OpenAsync"] = ("GGGGGKGG", cell => new Barrier(cell.Client, cell.Path).OpenAsync()),
+        ["Backlog.TakeAsync"] = ("GGGGGKGG", cell => new Backlog(cell.Client, cell.Directory).TakeAsync()),
+        ["grain storage, a write"] = ("KCCKKKCK", cell => cell.ChangeStateAsync(Cell.Next)),
+        ["grain storage, a clear"] = ("CCCCCKKK", cell => cell.ChangeStateAsync(null)),
+    };
+
+    // These change no files, or only those of their own feature, whose suites test them.
+    private static readonly string[] OtherRoutes =
+    [
+        "doozer access", "doozer bench", "doozer completion", "doozer du", "doozer elect", "doozer find", "doozer get",
+        "doozer grain", "doozer help", "doozer job", "doozer jobs", "doozer leader", "doozer lock", "doozer locks", "doozer log",
+        "doozer ls", "doozer members", "doozer nop", "doozer rev", "doozer secret", "doozer self", "doozer stat", "doozer status",
+        "doozer streams", "doozer wait", "doozer watch",
+        "doozerd verify", "doozerd delete-damaged-copy",
+        "POST /api/session", "DELETE /api/session", "POST /api/lease", "PUT /api/lease", "POST /api/job",
+        "POST /api/batch", "POST /api/stream", "POST /api/streams",
+    ];
+
+    public static TheoryData<string> Routes => [.. Rows.Keys];
+
+    [Fact]
+    public async Task Table_EachCommandAndWritingHttpRoute_HasARow()
+    {
+        using var node = new ViewerNode();
+        await using var app = ViewerHost.Build(node, new(), web => web.UseKestrelCore(), null, null);
+        var http =
+            from route in ((IEndpointRouteBuilder)app).DataSources.SelectMany(source => source.Endpoints).Cast<RouteEndpoint>()
+            from method in route.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods ?? []
+            where method is not ("GET" or "HEAD")
+            select $"{method} {route.RoutePattern.RawText}";
+        var routes = global::Doozer.Cli.Verbs.VerbList.All.Select(verb => $"doozer {verb.Name}")
+            .Concat(SiloCommandLine.Create().Subcommands.Select(command => $"doozerd {command.Name}"))
+            .Concat(http);
+
+        var rows = Rows.Keys.SelectMany(row => row.Split(", ")).Select(step => string.Join(' ', step.Split(' ').Take(2)));
+
+        Assert.Empty(routes.Except(rows).Except(OtherRoutes));
+    }
+
+    [Theory]
+    [MemberData(nameof(Routes))]
+    public async Task Route_ForEachKindOfFile_KeepsItsPropertyOrRefusesOrWasAskedToChangeIt(string route)
+    {
+        var (outcomes, run) = Rows[route];
+        var faults = new List<string>();
+        foreach (var kind in Enum.GetValues<FileKind>())
+        {
+            var cell = await Cell.CreateAsync(clusters, kind);
+
+            await run(cell);
+
+            var outcome = cell.Judge();
+            if (outcome != outcomes[(int)kind])
+            {
+                faults.Add($"{kind}: expected {outcomes[(int)kind]}, but was {outcome}. {cell.Messages}");
+            }
+        }
+
+        Assert.True(faults.Count == 0, string.Join('\n', faults));
+    }
+
+    private static Task<string> ImportAsync(Cell cell, string value, params string[] options) =>
+        cell.PipeAsync($$"""{"{{Cell.StateName}}":"{{value}}"}""", ["import", "-", "--prefix", cell.Directory, .. options]);
+
+    private static Task PutAsync(Cell cell, bool edit) => cell.SendAsync(
+        HttpMethod.Put,
+        $"/api/file?path={Uri.EscapeDataString(cell.Path)}",
+        new { revision = cell.Before.Revision.Value, encoding = "text", value = Cell.Next, edit });
+
+    private static Task RestoreAsync(Cell cell, Revision target, Revision current) => cell.PostAsync(
+        "/api/restore", new { revision = target.Value, files = new[] { new { path = cell.Path, revision = current.Value } } });
+}
