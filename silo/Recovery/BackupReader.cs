@@ -24,7 +24,7 @@ internal static class BackupReader
 
     private static string Describe(string store, StoreView view) => string.Create(
         CultureInfo.InvariantCulture,
-        $"store {store}: {OfflineDump.FilesOf(view, Glob.Everything).Count()} files at revision {view.Revision}\n");
+        $"store {store}: {SuccessorCluster.FindKept(view).Count()} files at revision {view.Revision}\n");
 
     private static Dictionary<string, T> Read<T>(string file, Func<string, StoreView, T> select, bool keepsAll)
     {

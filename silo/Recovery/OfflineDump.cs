@@ -45,35 +45,46 @@ internal static class OfflineDump
             report($"warning: {grain.IntegerWarning}");
         }
 
-        var files = globs.SelectMany(glob => FilesOf(view, glob));
-        if (await PrintAsync(files, output, cancellationToken) == 0 && selection is not null)
+        if (await PrintAsync(view, globs, output, report, cancellationToken) == 0 && selection is not null)
         {
             throw new SettingsException($"no file of the store '{name}' matches {selection}; if it had been cleared or deleted, "
                 + "use an older backup; for the files below a directory, write DIRECTORY/**");
         }
     }
 
-    /// <summary>Returns the matching files that belong to neither the cluster nor a lease.</summary>
-    public static IEnumerable<DoozerEntry> FilesOf(StoreView view, Glob glob) =>
-        view.Walk(glob).Where(file => !ControlFiles.Contains(file.Path) && view.LeaseOf(file.Path).IsNone);
-
-    /// <summary>Prints files, and returns their number.</summary>
-    public static async Task<int> PrintAsync(IEnumerable<DoozerEntry> files, Stream output, CancellationToken cancellationToken)
+    /// <summary>Prints the matching persistent files outside <c>/ctl</c>, and returns their number.</summary>
+    public static async Task<int> PrintAsync(
+        StoreView view, Glob[] globs, Stream output, Action<string> report, CancellationToken cancellationToken)
     {
         var text = new OutputWriter(output);
+        var omitted = new OmittedFiles();
         var count = 0;
-        foreach (var file in files)
+        foreach (var file in FilesOf(view, globs))
         {
+            if (file.Lease != 0)
+            {
+                omitted.Add(file.Path, file.Value.Span, file.Lease);
+                continue;
+            }
+
             DumpedState.Write(text, file.Path, file.Value.Span);
             count++;
             await text.FlushIfLargeAsync(cancellationToken);
         }
 
         await text.FlushAsync(cancellationToken);
+        if (omitted.Notice is { } notice)
+        {
+            report(notice);
+        }
+
         return count;
     }
 
-    private static bool HasFiles(StoreView view, IEnumerable<Glob> globs) => globs.Any(glob => FilesOf(view, glob).Any());
+    private static IEnumerable<DoozerEntry> FilesOf(StoreView view, IEnumerable<Glob> globs) =>
+        globs.SelectMany(glob => view.Walk(glob)).Where(file => !ControlFiles.Contains(file.Path));
+
+    private static bool HasFiles(StoreView view, IEnumerable<Glob> globs) => FilesOf(view, globs).Any(file => file.Lease == 0);
 
     private static Glob[] ParseSelection(string text)
     {

@@ -13,8 +13,8 @@ internal sealed record SurvivingStore(string Name, StoreView View, Revision Deci
     /// <inheritdoc cref="StoreSalvage.Damage"/>
     public IReadOnlyList<string> Damage { get; init; } = [];
 
-    /// <summary>Gets the files that belong to neither the cluster nor a lease.</summary>
-    public IEnumerable<DoozerEntry> Files => OfflineDump.FilesOf(View, Glob.Everything);
+    /// <summary>Gets the files outside <c>/ctl</c> that a recovery would keep now.</summary>
+    public IEnumerable<DoozerEntry> Files => SuccessorCluster.FindKept(View);
 }
 
 /// <summary>The data of a stopped node. Even after its cluster was superseded, it may hold the only copy of a file.</summary>
@@ -94,6 +94,7 @@ internal static class StoppedNodeData
             await Console.Error.WriteLineAsync($"doozerd: warning: printing only the store '{chosen.Name}': {choice}");
         }
 
-        await OfflineDump.PrintAsync(chosen.Files, output, cancellationToken);
+        await OfflineDump.PrintAsync(
+            chosen.View, [Glob.Everything], output, notice => Console.Error.WriteLine($"doozerd: {notice}"), cancellationToken);
     }
 }

@@ -87,6 +87,14 @@ internal sealed class SuccessorCluster(SiloSettings settings, ReplacedCluster? r
         return created;
     }
 
+    /// <summary>Returns the files outside <c>/ctl</c> that a new cluster would take from a store now.</summary>
+    public static IEnumerable<DoozerEntry> FindKept(StoreView view)
+    {
+        var nowMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        return view.Walk(Glob.Everything)
+            .Where(file => !ControlFiles.Contains(file.Path) && Backup.Survives(new(file.Lease), nowMs));
+    }
+
     /// <summary>Describes each store with a sentence, which names the store unless it is doozerd's only one.</summary>
     public static string Describe(IReadOnlyList<SuccessorStore> stores, Func<SuccessorStore, FormattableString> describe) =>
         string.Join("; ", stores.Select(store =>

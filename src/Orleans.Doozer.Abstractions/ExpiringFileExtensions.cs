@@ -11,7 +11,8 @@ public static class ExpiringFileExtensions
     /// </summary>
     /// <remarks>
     /// The file expires by the store's clock (<see cref="IDoozer.GetTimeAsync"/>), regardless of restarts and changes of leader.
-    /// The leader deletes it shortly after that time. It is ephemeral, so versions, dumps and restores omit it.
+    /// The leader deletes it shortly after that time. Versions, dumps and rollbacks omit it. A restore or a recovery keeps it
+    /// with its deadline (<see cref="DoozerEntry.ExpiresAt"/>).
     /// </remarks>
     /// <param name="doozer">The store.</param>
     /// <param name="path">The file's path.</param>

@@ -147,7 +147,7 @@ public sealed class StateMachine
     /// position of <paramref name="files"/>, or 0; requests from before that slot count as forgotten.</summary>
     /// <param name="commands">The commands.</param>
     /// <param name="options">The limits.</param>
-    /// <param name="files">The initial files, none of them attached to a lease, or null for none.</param>
+    /// <param name="files">The initial files, which may have a deadline but no lease, or null for none.</param>
     /// <param name="timeMs">The wall clock, in milliseconds since 1970; 0 for none.</param>
     /// <exception cref="InvariantViolationException">A command is refused.</exception>
     public static StateMachine CreateGenesis(
@@ -155,7 +155,9 @@ public sealed class StateMachine
     {
         files ??= StoreView.Empty;
         var requests = new RequestTable(options.Requests, [], forgotten: files.Position);
-        var machine = new StateMachine(options, files, 0, 0, requests, []);
+        var expiring = files.WalkFiles().Where(found => !found.File.IsPersistent)
+            .Select(found => KeyValuePair.Create(found.Path, found.File));
+        var machine = new StateMachine(options, files, 0, 0, requests, expiring);
         var encoded = new List<byte[]>();
         foreach (var command in commands)
         {

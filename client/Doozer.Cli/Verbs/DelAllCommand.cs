@@ -5,6 +5,7 @@ using Doozer.Cli.Copies;
 using Google.Protobuf;
 using Orleans.Doozer;
 using Orleans.Doozer.KeyStore.Protocol;
+using Orleans.Doozer.Operations.Dump;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
@@ -27,7 +28,7 @@ internal sealed class DelAllCommand : Verb
     internal override string Summary => "delete all files that match a glob";
 
     internal override string Details => """
-        Deletes the files that 'doozer dump <glob>' would print, and reports their number:
+        Deletes the files that match <glob>, and reports their number:
 
           doozer dump '/config/**' > config.txt
           doozer delall '/config/**'
@@ -37,7 +38,7 @@ internal sealed class DelAllCommand : Verb
         them, which works for as long as it stays there.
 
         Files below /ctl and files with a lease, such as locks, are kept. Expiring files are
-        deleted, and cannot be restored. If a file is modified concurrently, it is kept, the
+        deleted, and no dump has them. If a file is modified concurrently, it is kept, the
         command stops, and the exit code is 1. A grain state with a shortened path is deleted
         together with the record of its full name.
 
@@ -114,9 +115,16 @@ internal sealed class DelAllCommand : Verb
             : "";
         string kept = ephemeral > 0 ? $"; {ephemeral} stay, because they vanish with a lease ('doozer lease')" : "";
         context.Output.Write(context.Console.Address($"deleted {CountFiles(deleted)}{age?.DescribeKept()}{gone}{kept}\n"));
-        if (files.Count > 0)
+        var omitted = new OmittedFiles();
+        files.ForEach(file => omitted.Add(file.Path, file.Value.Span, file.Lease));
+        if (files.Count > omitted.Count)
         {
             context.Console.WriteError(await DescribeUndoAsync(context, revision, cancellationToken));
+        }
+
+        if (omitted.Count > 0)
+        {
+            context.Console.WriteWarning($"a dump omits the {omitted} among them, so that part cannot be undone");
         }
 
         return ExitCode.Success;

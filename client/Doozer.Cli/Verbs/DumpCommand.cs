@@ -27,8 +27,8 @@ internal sealed class DumpCommand : Verb
         With -r, it prints the files at an earlier revision that is still in the history.
         Use that to recover deleted files.
 
-        It omits files below /ctl and ephemeral files, such as locks. The exit code is 3 if
-        no other file matches.
+        It omits files below /ctl and ephemeral files, such as locks, and reports how many
+        expiring files it omits. The exit code is 3 if no other file matches.
 
         {TreeFile.Help}
         """;
@@ -67,16 +67,23 @@ internal sealed class DumpCommand : Verb
         VerbContext context, IAsyncEnumerable<SnapshotFile> files, CancellationToken cancellationToken)
     {
         bool isEmpty = true;
+        var omitted = new OmittedFiles();
         await foreach (SnapshotFile file in files)
         {
             if (TreeFile.IsClusterLocal(file))
             {
+                omitted.Add(file.Path, file.Value.Span, file.Lease);
                 continue;
             }
 
             isEmpty = false;
             DumpedState.Write(context.Output, file.Path, file.Value.Span);
             await context.Output.FlushIfLargeAsync(cancellationToken);
+        }
+
+        if (omitted.Notice is { } notice)
+        {
+            context.Console.WriteWarning(notice);
         }
 
         return isEmpty;

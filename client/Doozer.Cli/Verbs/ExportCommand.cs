@@ -4,6 +4,7 @@ using Doozer.Cli.Copies;
 using Doozer.Cli.Importing;
 using Orleans.Doozer;
 using Orleans.Doozer.KeyStore.Protocol;
+using Orleans.Doozer.Operations.Dump;
 
 namespace Doozer.Cli.Verbs;
 
@@ -35,13 +36,20 @@ internal sealed class ExportCommand : Verb
         string directory = VerbContext.DirectoryOf(context.Path, Name);
         using Session session = await context.OpenSessionAsync(cancellationToken);
         var files = new List<TreeFile>();
+        var omitted = new OmittedFiles();
         var snapshot = new SnapshotReader(session, DoozerPath.Combine(directory, "**"), context.Options.Revision);
         await foreach (SnapshotFile file in snapshot.ReadFilesAsync(cancellationToken))
         {
+            omitted.Add(file.Path, file.Value.Span, file.Lease);
             if (!TreeFile.IsClusterLocal(file))
             {
                 files.Add(new(file.Path, file.Value));
             }
+        }
+
+        if (omitted.Notice is { } notice)
+        {
+            context.Console.WriteWarning(notice);
         }
 
         if (files.Count == 0)

@@ -61,8 +61,9 @@ public static class Backup
     }
 
     /// <summary>
-    /// Creates the first state of a new cluster from a backup. It omits <c>/ctl</c> and the ephemeral files, which belonged to
-    /// the old cluster. It keeps the list of versioned directories, and their versions under the old revisions.
+    /// Creates the first state of a new cluster from a backup. It omits <c>/ctl</c>, which belonged to the old cluster, and the
+    /// files that do not <see cref="Survives">survive</see>. It keeps the list of versioned directories, and their versions under
+    /// the old revisions.
     /// </summary>
     /// <remarks>
     /// Every file gets a new revision, in the order of the old ones, starting at the Unix time in microseconds plus 100 days.
@@ -78,12 +79,12 @@ public static class Backup
     public static CapturedState CreateSuccessor(
         StoreView backup, long microseconds, IReadOnlyList<Command> genesis, params string[] kept)
     {
-        var found = backup.WalkFiles().Where(found => found.File.IsPersistent && IsKept(found.Path));
+        var found = backup.WalkFiles().Where(found => Survives(found.File.Lease, microseconds / 1000) && IsKept(found.Path));
         long[] order = [.. found.Select(file => file.File.Revision.Value).Order()];
         var clock = microseconds + AheadOfClock;
         var first = clock > backup.Revision.Value ? clock : backup.Revision.Value + LostRevisions;
         var files = found.Select(file =>
-            (file.Path, new StoredFile(file.File.Value.Span, RevisionOf(file.File), default, StampOf(file.File))));
+            (file.Path, new StoredFile(file.File.Value.Span, RevisionOf(file.File), file.File.Lease, StampOf(file.File))));
         var slot = FirstSlot(backup.Position, microseconds);
         var store = Build(files, new(first + order.Length), slot, new(backup.Authors.Names));
         store = store.With(VersionState.Of(backup.Versions.Table.Add(new RevisionGap(backup.Revision, store.Revision))));
@@ -99,6 +100,13 @@ public static class Backup
 
         Revision RevisionOf(StoredFile file) => new(first + 1 + Array.BinarySearch(order, file.Revision.Value));
     }
+
+    /// <summary>
+    /// Determines whether a file with a lease ID is kept by a restore or a recovery at a time in Unix milliseconds. A lease ends
+    /// with its cluster. An expiring file belongs to no process, so it stays until its deadline.
+    /// </summary>
+    public static bool Survives(LeaseId lease, long timeMs) =>
+        lease.IsNone || (Expiry.Contains(lease) && Expiry.TimeOf(lease) > timeMs);
 
     /// <summary>Creates the first state of an empty store in a restored or recovered cluster.</summary>
     /// <remarks>The old cluster may have had a store of this name, whose revisions and positions must not recur.</remarks>

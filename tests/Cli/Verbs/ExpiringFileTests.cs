@@ -39,6 +39,31 @@ public sealed class ExpiringFileTests : GatewayTest
     }
 
     [Fact]
+    public async Task Stat_Long_ReportsTheDeadlineBesideTheUsualLine()
+    {
+        Store.WallMs = 1_000_000;
+        await RunAsync("put", "--ttl", "2d", "/x", "v");
+
+        CommandResult result = await RunAsync("stat", "--long", "/x");
+
+        Assert.Equal(4, result.Output.Split(' ').Length);
+        Assert.Contains("1970-01-03T00:16:40.000Z", result.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("/seen/**", false)]
+    [InlineData("/seen*/**", true)]
+    public async Task DelAll_ExpiringFiles_OffersAnUndoOnlyIfItRestoresSomething(string glob, bool offers)
+    {
+        await RunAsync("put", "--ttl", "1h", "/seen/1", "v");
+        await RunAsync("put", "/seen-forever/1", "v");
+
+        CommandResult result = await RunAsync("delall", glob);
+
+        Assert.Equal(offers, result.Error.Contains(" load", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task DelAll_ExpiringFiles_DeletesAllButTheTombstones()
     {
         const string Cleared = "/grain/shop/Default/cart%2F1/state";

@@ -112,6 +112,23 @@ public sealed class ExpiringFileTests
         Assert.Equal(reserved, _machine.CoordinationBytes);
     }
 
+    [Fact]
+    public void CreateSuccessor_BackupWithExpiringFiles_KeepsThoseWithTimeLeftUntilTheirDeadline()
+    {
+        Upgrade();
+        Write("/overdue", Ttl, NowMs);
+        Write("/left", Ttl, NowMs + 1);
+        var backup = SnapshotCodec.Decode(Backup.Encode(_machine.Current, Glob.Everything)).View;
+
+        var restored = Backup.CreateSuccessor(backup, (NowMs + 30_000) * 1000, [Set(FormatFile, "7"), Set("/ctl/node/A/addr")]);
+
+        _machine = StateMachine.Restore(SnapshotCodec.Decode(SnapshotCodec.Encode(restored, [])), new());
+        Assert.Equal((false, true), (Exists("/overdue"), Exists("/left")));
+        Assert.False(_machine.Leases.Expiring.IsAnyDue(NowMs + 30_000));
+        Apply(NowMs + 30_001, _machine.Leases.Expiring.PlanDeletions(NowMs + 30_001));
+        Assert.False(Exists("/left"));
+    }
+
     private void Upgrade() => _machine.Apply(Set(FormatFile, "7"));
 
     private bool Exists(string path) => _machine.Current.GetEntry(path) is not null;
