@@ -23,7 +23,11 @@ internal sealed record ImportChange(string Path, ByteString Value, ByteString? O
 /// <param name="Value">Its value.</param>
 /// <param name="Revision">Its revision.</param>
 /// <param name="IsDeletable">False for control files, ephemeral files and files outside the directory.</param>
-internal sealed record ExistingFile(string Path, ByteString Value, long Revision, bool IsDeletable);
+internal sealed record ExistingFile(string Path, ByteString Value, long Revision, bool IsDeletable)
+{
+    /// <summary>Whether it has a lease or a deadline. It then differs from every input, which is to be persistent.</summary>
+    internal bool IsEphemeral { get; init; }
+}
 
 /// <summary>Compares an input file with the store and decides what to write. It does no I/O.</summary>
 internal sealed class ImportPlan
@@ -64,14 +68,14 @@ internal sealed class ImportPlan
         FindOverlaps();
         foreach ((string path, ImportEntry entry) in targets)
         {
-            ByteString? old = stored.GetValueOrDefault(path)?.Value;
-            if (secrets.IsSecret(path, old) || ImportSecrets.IsEncrypted(entry.Value))
+            ExistingFile? old = stored.GetValueOrDefault(path);
+            if (secrets.IsSecret(path, old?.Value) || ImportSecrets.IsEncrypted(entry.Value))
             {
                 PlanSecret(path, entry, valueBytesMax);
             }
-            else if (old is null || !IsSame(old, entry.Value))
+            else if (old is null || old.IsEphemeral || !IsSame(old.Value, entry.Value))
             {
-                Changes.Add(new(path, entry.Value, old));
+                Changes.Add(new(path, entry.Value, old?.Value));
             }
         }
 
@@ -137,6 +141,9 @@ internal sealed class ImportPlan
 
         return DoozerPath.IsValid(scope) ? scope : prefix;
     }
+
+    /// <summary>Determines whether a path has an ephemeral file.</summary>
+    internal bool IsEphemeral(string path) => stored.GetValueOrDefault(path) is { IsEphemeral: true };
 
     /// <summary>Determines whether the input has a value for a path.</summary>
     internal bool Imports(string path) => targets.ContainsKey(path);
@@ -292,7 +299,7 @@ internal sealed class ImportPlan
         try
         {
             ExistingFile? old = stored.GetValueOrDefault(path);
-            bool isSame = old is not null && HasSamePlaintext(path, old.Value, entry.Value);
+            bool isSame = old is { IsEphemeral: false } && HasSamePlaintext(path, old.Value, entry.Value);
             if (isSame && ImportSecrets.IsEncrypted(old!.Value))
             {
                 return;

@@ -30,6 +30,19 @@ internal sealed class FileWriter(Session session)
         }
     }
 
+    /// <summary>Writes a file's value again, and keeps its lease or deadline.</summary>
+    internal async Task RewriteAsync(DoozerEntry file, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await WriteAsync(new(WriteKind.Set, file.Path, file.Value, new(file.Lease)), file.Revision.Value, cancellationToken);
+        }
+        catch (ServerErrorException exception) when (exception.Reason == (int)DoozerErrorCode.LeaseEnded)
+        {
+            throw new ExitException($"{file.Path} has expired; nothing was changed", ExitCode.RevisionMismatch);
+        }
+    }
+
     /// <summary>Deletes a file.</summary>
     internal Task DeleteAsync(string path, long expected, CancellationToken cancellationToken) =>
         WriteAsync(new(WriteKind.Delete, path), expected, cancellationToken);

@@ -49,7 +49,7 @@ internal sealed class ImportCommand : Verb
                          absolute or relative to --prefix, and may be repeated. It ignores
                          case, and a colon in a setting's key counts as a slash
           --dry-run      print the differences (- old value, + new value); write nothing
-          --overwrite    replace files that have a different value
+          --overwrite    replace files that have a different value or are ephemeral
           --prune        delete the files below --prefix that the input does not have
           --force        import although a key is null, --prune deletes every stored file,
                          --encrypt misses a setting that it names, or a check of
@@ -140,6 +140,11 @@ internal sealed class ImportCommand : Verb
         if (context.Get(DryRun))
         {
             await PrintDifferencesAsync(context.Output, plan, secrets, cancellationToken);
+            foreach (ImportChange change in plan.Changes.Where(change => plan.IsEphemeral(change.Path)))
+            {
+                context.Console.WriteError($"doozer: {change.Path} has a lease or a TTL, and would become persistent");
+            }
+
             string hint = FindConflicts(context, plan).Count > 0 ? "; needs --overwrite" : "";
             context.Output.Write($"dry run for {prefix}: {counts}{hint}\n");
         }
@@ -260,7 +265,10 @@ internal sealed class ImportCommand : Verb
         var snapshot = new SnapshotReader(session, DoozerPath.Combine(directory, "**"), DoozerRevision.Current);
         await foreach (SnapshotFile file in snapshot.ReadFilesAsync(cancellationToken))
         {
-            files.Add(new(file.Path, file.Value, file.Revision, IsDeletable: !TreeFile.IsClusterLocal(file)));
+            files.Add(new(file.Path, file.Value, file.Revision, IsDeletable: !TreeFile.IsClusterLocal(file))
+            {
+                IsEphemeral = file.Lease != 0,
+            });
         }
 
         foreach (string path in files.Count > 0 ? [] : TreeFile.AncestorsOf(directory).Prepend(directory))
@@ -299,8 +307,9 @@ internal sealed class ImportCommand : Verb
 
         if (!context.Get(DryRun) && FindConflicts(context, plan) is [var first, ..] all)
         {
+            string difference = plan.IsEphemeral(first) ? "a lease or a TTL" : "a different value";
             throw new ExitException(
-                $"{first} exists with a different value{AndMore(all.Count)}; nothing was written; "
+                $"{first} exists with {difference}{AndMore(all.Count)}; nothing was written; "
                 + "--dry-run shows the differences, and --overwrite applies them",
                 ExitCode.RevisionMismatch);
         }

@@ -29,7 +29,7 @@ internal sealed class LoadCommand : Verb
 
         Paths and values are checked before the first write, and an error names its line.
         A token's write permissions and a lowered MaxPathLength are not checked in advance.
-        If a file exists with a different value, nothing is written and the exit code is 1.
+        If a file has a different value or is ephemeral, nothing is written and the exit code is 1.
         Files that already have their value are skipped, so an interrupted load can be rerun.
         For appsettings.json, .env, Consul and etcd, use 'doozer import'.
 
@@ -99,12 +99,12 @@ internal sealed class LoadCommand : Verb
         }
     }
 
-    /// <summary>Returns the files that are missing from the store or have a different value there.</summary>
+    /// <summary>Returns the files that are missing from the store, or are different or ephemeral there.</summary>
     private static async Task<List<TreeFile>> FindAsync(
         Session session, WriteChecks checks, List<TreeFile> files, bool overwrite, CancellationToken cancellationToken)
     {
         var missing = new List<TreeFile>();
-        var others = new List<string>();
+        var others = new List<DoozerEntry>();
         foreach (TreeFile[] page in files.Chunk(BatchWriter.FilesMax))
         {
             DoozerEntry?[] found = await Task.WhenAll(page.Select(file => ReadAsync(session, file, cancellationToken)));
@@ -114,17 +114,23 @@ internal sealed class LoadCommand : Verb
                 {
                     missing.Add(file);
                 }
-                else if (!DumpedState.AreSame(file.Path, there.Value.Span, file.Value.Span))
+                else if (there.Lease != 0 || !DumpedState.AreSame(file.Path, there.Value.Span, file.Value.Span))
                 {
                     missing.Add(file);
-                    others.Add(file.Path);
+                    others.Add(there);
                     checks.CheckReplacement(new(file.Path, file.Value), UnsafeByteOperations.UnsafeWrap(there.Value));
                 }
             }
         }
 
-        return others.Count == 0 || overwrite ? missing : throw new ExitException(
-            $"{others.Count} of {files.Count} files exist with a different value, the first is {others[0]}; "
+        if (others.Count == 0 || overwrite)
+        {
+            return missing;
+        }
+
+        string ephemeral = others.Exists(file => file.Lease != 0) ? ", a lease or a TTL" : "";
+        throw new ExitException(
+            $"{others.Count} of {files.Count} files exist with a different value{ephemeral}, the first is {others[0].Path}; "
             + "nothing was written; --overwrite replaces them",
             ExitCode.RevisionMismatch);
     }

@@ -2,7 +2,6 @@ using Doozer.Cli.Calls;
 using Doozer.Cli.Checks;
 using Doozer.Cli.CommandLine;
 using Google.Protobuf;
-using Orleans.Doozer;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
@@ -17,9 +16,9 @@ internal sealed class TouchCommand : Verb
     internal override string Summary => "give a file a new revision";
 
     internal override string Details => """
-        Rewrites the file at <path> with the same value, so that it gets a new revision.
-        Creates an empty file if none exists. The exit code is 1 if the file was modified
-        concurrently.
+        Rewrites the file at <path> with the same value, lease and deadline, so that it gets a
+        new revision. Creates an empty file if none exists. The exit code is 1 if the file was
+        modified concurrently.
 
           --force  create a setting although it is stored under another spelling
 
@@ -30,8 +29,14 @@ internal sealed class TouchCommand : Verb
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
         using Session session = await context.OpenSessionAsync(cancellationToken);
-        DoozerEntry? seen = await session.Client.GetAsync(context.Path, default, cancellationToken);
-        if (seen is null && !context.Get(Mistakes.Force))
+        var writer = new FileWriter(session);
+        if (await session.Client.GetAsync(context.Path, default, cancellationToken) is { } seen)
+        {
+            await writer.RewriteAsync(seen, cancellationToken);
+            return ExitCode.Success;
+        }
+
+        if (!context.Get(Mistakes.Force))
         {
             var mistakes = new Mistakes();
             var checks = new WriteChecks(session, context.Codec, mistakes);
@@ -39,8 +44,7 @@ internal sealed class TouchCommand : Verb
             mistakes.Enforce(context);
         }
 
-        long expected = seen?.Revision.Value ?? DoozerRevision.Missing;
-        await new FileWriter(session).SetAsync(context.Path, seen?.Value ?? default, expected, cancellationToken);
+        await writer.SetAsync(context.Path, default, DoozerRevision.Missing, cancellationToken);
         return ExitCode.Success;
     }
 }

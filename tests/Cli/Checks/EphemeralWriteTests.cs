@@ -11,7 +11,7 @@ public sealed class EphemeralWriteTests : GatewayTest
     [Theory]
     [InlineData("put /held new", "", true)]
     [InlineData("set /held -1 new", "", true)]
-    [InlineData("touch /held", "", true)]
+    [InlineData("touch /held", "", false)]
     [InlineData("import - --overwrite", """{"held":"new"}""", true)]
     [InlineData("txn", "if /held missing\nelse\nset /held new\n", true)]
     [InlineData("txn", "if /held missing\nset /held new\n", false)]
