@@ -73,7 +73,7 @@ public sealed class FileKindTests(TwoClusters clusters) : IClassFixture<TwoClust
 
         ["IDoozer.SetAsync"] = ("KCCCCKCK", cell => cell.Client.SetAsync(cell.Path, Cell.Next, cell.Before.Revision)),
         ["Counter"] = ("KKKRRKRK", cell => cell.AddAsync(new(cell.Client, cell.Path))),
-        ["Counter with a TTL"] = ("KKKRRKRK", cell => cell.AddAsync(new(cell.Client, cell.Path))),
+        ["Counter with a TTL"] = ("KKKRRKRK", cell => cell.AddAsync(new(cell.Client, cell.Path, TimeSpan.FromDays(1)))),
         ["Counter through a wrapper"] = ("KKKRRKRK", cell => cell.AddAsync(new(Wrapper.Of(cell.Client), cell.Path))),
         ["Barrier.CloseAsync"] = ("UUUUUUUU", cell => new Barrier(cell.Client, cell.Path).CloseAsync()),
         ["Barrier.OpenAsync"] = ("GGGGGKGG", cell => new Barrier(cell.Client, cell.Path).OpenAsync()),

@@ -41,6 +41,35 @@ public sealed class CounterTests : IDisposable
         Assert.Equal([WriteKind.Add], Kinds);
     }
 
-    private static Task<WriteReply> Reply(DoozerErrorCode error) =>
-        Task.FromResult(new WriteReply(error, null, new(6), 8, Found: [new("/n", new(new(6), 1), "5"u8.ToArray())]));
+    [Fact]
+    public async Task Add_AfterTheDeadlineButBeforeTheDeletion_StartsAgain()
+    {
+        var deadline = DateTimeOffset.UnixEpoch.AddDays(1);
+        DoozerErrorCode[] errors = [DoozerErrorCode.RevisionMismatch, DoozerErrorCode.LeaseEnded];
+        _store.OnWrite = attempt => Reply(errors.ElementAtOrDefault(attempt), deadline);
+
+        await _counter.AddAsync(1);
+
+        var last = _store.Writes.TakeLast(2).Select(write => (write.Transaction.If.Single(), write.Transaction.Then[0].Kind));
+        Assert.Equal(
+            [
+                (new DoozerCompare("/n", CompareKind.Lease, Lease: Expiry.At(deadline)), WriteKind.Delete),
+                (new DoozerCompare("/n", CompareKind.At, Revision.Missing), WriteKind.Add),
+            ],
+            last);
+    }
+
+    [Fact]
+    public async Task Add_NodeDoesNotReportTheLease_IsRefusedWithoutAnUnconditionalWrite()
+    {
+        _store.OnWrite = _ => Reply(DoozerErrorCode.RevisionMismatch);
+
+        var refusal = await Assert.ThrowsAsync<DoozerException>(() => _counter.AddAsync(1));
+
+        Assert.Equal(DoozerErrorCode.UnknownVerb, refusal.Code);
+        Assert.All(_store.Writes, write => Assert.Equal(CompareKind.Lease, write.Transaction.If[^1].Kind));
+    }
+
+    private static Task<WriteReply> Reply(DoozerErrorCode error, DateTimeOffset? deadline = null) => Task.FromResult(
+        new WriteReply(error, null, new(6), 8, Found: [new("/n", new(new(6), 1) { ExpiresAt = deadline }, "5"u8.ToArray())]));
 }
