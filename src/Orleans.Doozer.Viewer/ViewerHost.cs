@@ -198,6 +198,7 @@ internal sealed class ViewerHost : IAsyncDisposable
         app.UseMiddleware<DenialAudit>();
         app.UseMiddleware<AccessGuard>();
         app.UseMiddleware<TransferLimiter>();
+        app.UseMiddleware<StrictInput>();
         var services = app.Services;
         services.GetRequiredService<SessionRoutes>().Map(app);
         services.GetRequiredService<ReadRoutes>().Map(app);

@@ -19,7 +19,7 @@ internal sealed class SessionRoutes(
     {
         // Without the casts, a method that takes only an HttpContext binds as a RequestDelegate, and its result is ignored.
         routes.MapMethods("/api/session", ApiRouting.ReadMethods, (Delegate)Get);
-        routes.MapPost("/api/session", (Delegate)SignInAsync);
+        routes.MapPost("/api/session", (Delegate)SignInAsync).WithMetadata(StrictInput.ReadsBody);
         routes.MapDelete("/api/session", (Delegate)SignOutAsync);
     }
 

@@ -10,7 +10,8 @@ namespace Orleans.Doozer.Viewer.Api;
 internal sealed class RollbackRoutes(ViewerNode node)
 {
     public void Map(IEndpointRouteBuilder routes) =>
-        routes.MapPost("/api/rollback", (Delegate)RollBackAsync).WithMetadata(AccessRequirement.WriteFiles);
+        routes.MapPost("/api/rollback", (Delegate)RollBackAsync)
+            .WithMetadata(AccessRequirement.WriteFiles, StrictInput.ReadsBody);
 
     private async Task<IResult> RollBackAsync(HttpContext context)
     {

@@ -57,6 +57,10 @@ internal sealed partial class ViewerJson : JsonSerializerContext
     {
         DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
         Encoder = JavaScriptEncoder.Create(UnicodeRanges.All),
+
+        // A write must not succeed without a field that its client relies on, such as a misspelled TTL.
+        UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
+        AllowDuplicateProperties = false,
     });
 
     /// <exception cref="ViewerException">The body is not valid JSON for the type.</exception>

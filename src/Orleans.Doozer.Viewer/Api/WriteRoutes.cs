@@ -16,11 +16,11 @@ internal sealed class WriteRoutes(ViewerNode node)
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapPut("/api/file", PutAsync).WithMetadata(AccessRequirement.WriteFiles);
-        routes.MapPut("/api/raw", PutRawAsync).WithMetadata(AccessRequirement.WriteFiles);
+        routes.MapPut("/api/file", PutAsync).WithMetadata(AccessRequirement.WriteFiles, StrictInput.ReadsBody);
+        routes.MapPut("/api/raw", PutRawAsync).WithMetadata(AccessRequirement.WriteFiles, StrictInput.ReadsBody);
         routes.MapDelete("/api/file", DeleteAsync).WithMetadata(AccessRequirement.WriteFiles);
-        routes.MapPost("/api/transaction", CommitAsync).WithMetadata(AccessRequirement.WriteFiles);
-        routes.MapPost("/api/restore", RestoreAsync).WithMetadata(AccessRequirement.WriteFiles);
+        routes.MapPost("/api/transaction", CommitAsync).WithMetadata(AccessRequirement.WriteFiles, StrictInput.ReadsBody);
+        routes.MapPost("/api/restore", RestoreAsync).WithMetadata(AccessRequirement.WriteFiles, StrictInput.ReadsBody);
     }
 
     private async Task PutAsync(HttpContext context, string? path)
@@ -40,9 +40,11 @@ internal sealed class WriteRoutes(ViewerNode node)
         {
             context.RequireRead(file);
             var view = await serving.Store.ReadAsync(DoozerRead.Linearizable, context.RequestAborted);
-            if (change.Lease.IsNone && view.Stat(file).Revision.Value == body.Revision)
+            if (change.Lease.IsNone && view.GetEntry(file) is { } edited && edited.Revision.Value == body.Revision
+                && !IsCleared(edited))
             {
-                // A file's lease changes only with its revision, which the write compares.
+                // A file's lease changes only with its revision, which the write compares. A tombstone's deadline is not kept,
+                // because it would delete the new state.
                 change = change with { Lease = view.LeaseOf(file) };
             }
         }
@@ -144,9 +146,9 @@ internal sealed class WriteRoutes(ViewerNode node)
                 $"the change of {path} must have a value, or \"delete\":true and the revision that it deletes");
         }
 
-        if (change is { Delete: true, Ttl: not null })
+        if (change is { Delete: true, Ttl: not null } or { Delete: true, Lease: not null })
         {
-            throw ViewerException.BadRequest($"the deletion of {path} cannot have a ttl; give the file a value instead");
+            throw ViewerException.BadRequest($"the deletion of {path} cannot have a ttl or a lease; leave that out");
         }
 
         // The cast is required: a null array would convert to an empty value, and the file would be set instead of deleted.

@@ -1,8 +1,10 @@
+using System.Text.Json.Serialization;
 using Orleans.Doozer.Viewer.Api;
 
 namespace Orleans.Doozer.Viewer.Live;
 
 /// <summary>Any message that a page can send. README.md lists the fields of each message type.</summary>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Skip)]
 internal sealed record PageMessage(
     string? Type, string? Id, string? Glob, long? From, string? Mode, string[]? Directories, string[]? On, bool? Values,
     bool? IgnoreCase);

@@ -125,16 +125,8 @@ internal sealed class StreamRepairRoutes(ViewerNode node, TimeProvider time)
         RepairAsync(context, StreamParameters.SelectStream(service, provider, stream), command, batches, at);
 
     private Task<IResult> RepairAllAsync(
-        HttpContext context, string? service, string? provider, string? command, string? batches, long? at)
-    {
-        // One letter distinguishes the routes, and ignoring the parameter would apply the command to every stream.
-        if (context.Request.Query.ContainsKey("stream") || context.Request.Query.ContainsKey("path"))
-        {
-            throw ViewerException.BadRequest("this route takes all streams; use POST /api/stream or POST /api/batch for one");
-        }
-
-        return RepairAsync(context, StreamParameters.SelectProviders(service, provider), command, batches, at);
-    }
+        HttpContext context, string? service, string? provider, string? command, string? batches, long? at) =>
+        RepairAsync(context, StreamParameters.SelectProviders(service, provider), command, batches, at);
 
     private async Task<IResult> RepairAsync(
         HttpContext context, StreamSelector selector, string? command, string? choice, long? at)
