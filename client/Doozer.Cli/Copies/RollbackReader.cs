@@ -43,7 +43,22 @@ internal sealed class RollbackReader(Session session, string path, SavedRollback
         }
     }
 
-    /// <summary>Determines whether a revision seems to divide a transaction's changes to the directory.</summary>
+    /// <summary>Asks the node which transactions the rollback to a revision would split.</summary>
+    internal async Task<ReadAnswer> FindSplitsAsync(long revision, CancellationToken cancellationToken)
+    {
+        var call = new ReadCall { Kind = ReadKind.Splits, Path = path, Target = revision };
+        var request = new Request { Verb = DoozerVerb.Read, Value = call.ToByteString() };
+        Response response = await session.SendAsync(request, cancellationToken);
+        if (response is { ErrCode: ServerError.Other, HasReason: false })
+        {
+            // A node that has not been upgraded yet does not know this kind, and so proves nothing.
+            return new();
+        }
+
+        return response.HasErrCode ? throw ServerError.From(request, response) : ReadAnswer.Parser.ParseFrom(response.Value);
+    }
+
+    /// <summary>Guesses from times and authors whether a revision divides a transaction's changes to the directory.</summary>
     internal async Task<bool> MaySplitTransactionAsync(long revision, long now, CancellationToken cancellationToken)
     {
         var request = new Request

@@ -4,6 +4,7 @@ using Doozer.Cli.CommandLine;
 using Doozer.Cli.Copies;
 using Orleans.Doozer;
 using Orleans.Doozer.Operations.Rollback;
+using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
@@ -35,12 +36,13 @@ internal sealed class RollbackCommand : Verb
           --to TARGET  a revision, a time such as 2026-05-04T12:30:00Z, or an age such as
                        15m, 2h or 3d; required
           --dry-run    print the changes and write nothing
-          --force      allow several transactions, the path /, an encrypted file's return to
-                       plaintext, and a setting that is stored under another spelling
+          --force      allow a part of a transaction, several transactions, the path /, the
+                       omission of a file whose place an ephemeral file has, an encrypted
+                       file's return to plaintext, and a setting's other spelling
 
         Up to 64 files change in one transaction. A larger rollback is not atomic. If a file
         is modified concurrently, it is kept, the command stops, and the exit code is 1.
-        Except in a dry run, it is also 1 if an ephemeral file is in the place of a file.
+        It is also 1 if a forced rollback omits a file.
 
         The target must be in the history, or <path> in a directory of 'doozer versions'.
 
@@ -60,11 +62,6 @@ internal sealed class RollbackCommand : Verb
         var saved = new SavedRollback(context.Console, await session.TryGetReportAsync(cancellationToken), path);
         var reader = new RollbackReader(session, path, saved);
         (RollbackPlan plan, long from, long to) = await reader.PlanAsync(target, cancellationToken);
-        foreach (RollbackChange blocked in plan.Blocked)
-        {
-            context.Console.WriteError($"{blocked.Path} is not restored, because an ephemeral file is in its place");
-        }
-
         if (plan.SkipsMembership)
         {
             context.Console.WriteError(
@@ -89,15 +86,18 @@ internal sealed class RollbackCommand : Verb
             return ExitCode.Success;
         }
 
-        if (await reader.MaySplitTransactionAsync(to, from, cancellationToken))
+        ReadAnswer splits = await reader.FindSplitsAsync(to, cancellationToken);
+        Revision? before = splits.BeforeTransaction > 0 ? new(splits.BeforeTransaction) : null;
+        if (!splits.Complete && before is null && await reader.MaySplitTransactionAsync(to, from, cancellationToken))
         {
             context.Console.WriteWarning(
                 $"revision {to} seems to be inside a transaction, so only a part of that is undone; "
                 + "in 'doozer log', choose the last of the changes that have the same time");
         }
 
-        await CheckAsync(context, session, path, plan, cancellationToken);
         IReadOnlyList<DoozerTransaction> transactions = plan.ToTransactions(await session.GetBytesMaxAsync(cancellationToken));
+        string? parent = splits.CommonParent.Length > 0 ? ServerError.Printable(splits.CommonParent) : null;
+        await CheckAsync(context, session, new(path, new(to), plan, transactions.Count, before, parent), cancellationToken);
         if (context.Get(DryRun))
         {
             Print(context.Output, plan.Changes);
@@ -105,13 +105,6 @@ internal sealed class RollbackCommand : Verb
             context.Console.WriteError(
                 $"dry run: nothing was changed; transactions needed for revision {to}: {transactions.Count}");
             return ExitCode.Success;
-        }
-
-        if (transactions.Count > 1 && !context.Get(Force))
-        {
-            throw new CommandException(
-                $"nothing was changed: {plan.Changes.Count} files need {transactions.Count} transactions, and applications would "
-                + "see the states between them; choose a smaller directory, or add --force");
         }
 
         if (transactions.Count > 1)
@@ -136,17 +129,18 @@ internal sealed class RollbackCommand : Verb
     }
 
     private static async Task CheckAsync(
-        VerbContext context, Session session, string path, RollbackPlan plan, CancellationToken cancellationToken)
+        VerbContext context, Session session, RollbackRefusals refusals, CancellationToken cancellationToken)
     {
         var mistakes = new Mistakes();
-        foreach (RollbackChange change in plan.Changes.Where(change => change.RestoresPlaintext))
+        foreach (string refusal in refusals.List())
         {
-            mistakes.Add($"{change.Path} is encrypted, and returns to plaintext; "
-                + "choose a later target, or run 'doozer encrypt' on it afterward");
+            mistakes.Add(refusal);
         }
 
-        List<string> restored = [.. plan.Changes.Where(change => change.Target is not null).Select(change => change.Path)];
-        await new WriteChecks(session, context.Codec, mistakes).CheckRestoredSettingsAsync(path, restored, cancellationToken);
+        List<string> restored =
+            [.. refusals.Plan.Changes.Where(change => change.Target is not null).Select(change => change.Path)];
+        var checks = new WriteChecks(session, context.Codec, mistakes);
+        await checks.CheckRestoredSettingsAsync(refusals.Path, restored, cancellationToken);
         mistakes.Enforce(context, context.Get(DryRun));
     }
 
@@ -158,9 +152,7 @@ internal sealed class RollbackCommand : Verb
             throw new CommandException("files below /ctl are reserved for the cluster, and cannot be rolled back");
         }
 
-        return path == DoozerPath.Root && !context.Get(Force) && !context.Get(DryRun)
-            ? throw new UsageException($"{Name}: / contains every application's files; to roll them all back, add --force", Name)
-            : path;
+        return path;
     }
 
     private static async Task CommitAsync(

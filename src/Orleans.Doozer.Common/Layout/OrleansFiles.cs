@@ -112,6 +112,21 @@ internal static class OrleansFiles
     public static bool IsInMembershipTable(string path) =>
         DoozerPath.IsAtOrBelow(path, Membership) && path.Split('/') is [_, _, _, "version"] or [_, _, _, "silo" or "alive", _];
 
+    /// <summary>
+    /// Determines whether a file shares transactions with others for a provider's own reasons: an event or its mark, a name
+    /// record, a storage's fence, a membership row, or a reminder, whose writes are batched with those of unrelated grains.
+    /// </summary>
+    public static bool IsBookkeeping(string path)
+    {
+        if (DoozerPath.IsAtOrBelow(path, States))
+        {
+            // Escaping never puts the marker at the start of a name.
+            return IsNameRecord(path) || path.Contains("/" + DoozerPath.HashMarker, StringComparison.Ordinal);
+        }
+
+        return DoozerPath.IsAtOrBelow(path, Streams) || DoozerPath.IsAtOrBelow(path, Reminders) || IsInMembershipTable(path);
+    }
+
     /// <summary>Determines whether Orleans keeps using a file without rewriting it, so that its age means nothing.</summary>
     public static bool IsLongLived(string path)
     {

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Orleans.Doozer.Gateway.Connections;
 using Orleans.Doozer.Gateway.Protocol;
 using Orleans.Doozer.Grains;
+using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Runtime.Access;
@@ -43,7 +44,7 @@ internal static class PageVerbs
             request.MarkWaiting(1);
         }
 
-        if (call is { Kind: ReadKind.Names, Limit: not 1 } or { Kind: ReadKind.Files or ReadKind.RevisionAtTime })
+        if (call is { Kind: ReadKind.Names, Limit: not 1 } or { Kind: ReadKind.Files or ReadKind.RevisionAtTime or ReadKind.Splits })
         {
             // A page may be slow, and the caller is the reading loop, which must continue with other requests.
             await Task.Yield();
@@ -80,6 +81,11 @@ internal static class PageVerbs
             case ReadKind.RevisionAtTime:
                 var found = await session.Reads.FindRevisionAsync(Glob.Parse(call.Path), call.TimeMs, session.Aborted);
                 return Answer(request, found, new());
+            case ReadKind.Splits:
+                var position = await session.Reads.PositionAsync(read, session.Aborted);
+                return position.Error == DoozerErrorCode.None
+                    ? Answer(request, position, ToAnswer(session.Node.FindSplits(call.Path, new(call.Target))))
+                    : ToError(position);
             default:
                 return Answer(request, await session.Reads.PositionAsync(read, session.Aborted), new());
         }
@@ -96,8 +102,34 @@ internal static class PageVerbs
             ? principal.AuthorizeRead(files)?.ToResponse()
             : refusal,
         ReadKind.Position => null,
+        ReadKind.Splits => AuthorizeFileOrDirectory(call.Path, principal) ?? ValidateSplits(call),
         _ => Unsupported(),
     };
+
+    /// <summary>Requires permission to read a file or all files of a directory, as its rollback does.</summary>
+    private static Response? AuthorizeFileOrDirectory(string path, Principal principal)
+    {
+        if (principal.AuthorizeRead(path) is null)
+        {
+            return null;
+        }
+
+        return GlobArgument.TryParse(DoozerPath.Combine(path, "**"), out var files, out var refusal)
+            ? principal.AuthorizeRead(files)?.ToResponse()
+            : refusal;
+    }
+
+    private static Response? ValidateSplits(ReadCall call)
+    {
+        if (DoozerPath.Describe(call.Path) is { } problem)
+        {
+            return ToError(new(DoozerErrorCode.BadPath, problem, default, 0));
+        }
+
+        return call.Target is < 1 or long.MaxValue
+            ? ErrorResponses.Of(DoozerErrorCode.Other, $"the target {call.Target} is not a revision")
+            : null;
+    }
 
     /// <summary>Determines whether a denied read can be answered with the part of a directory that a token may see.</summary>
     private static bool ReadsParent(ReadCall call, Principal principal) =>
@@ -123,6 +155,13 @@ internal static class PageVerbs
 
         return answer;
     }
+
+    private static ReadAnswer ToAnswer(TransactionSplits splits) => new()
+    {
+        Complete = splits.IsComplete,
+        BeforeTransaction = splits.BeforeTransaction?.Value ?? 0,
+        CommonParent = splits.CommonParent ?? "",
+    };
 
     private static ReadAnswer ToAnswer(DoozerEntry[] files, bool more)
     {

@@ -138,6 +138,19 @@ public sealed class History
         return record?.Revision ?? default;
     }
 
+    /// <summary>Enumerates the retained changes from a revision on, without those that are compacted meanwhile.</summary>
+    internal IEnumerable<HistoryRecord> RecordsFrom(Revision from)
+    {
+        var head = Head;
+        for (var next = Revision.Max(from, Oldest); next <= head; next = next.Next)
+        {
+            if (_ring[next.Value] is { } record)
+            {
+                yield return record;
+            }
+        }
+    }
+
     /// <summary>Counts the size of a command, whether it is applied or rejected.</summary>
     internal void CountBytes(int bytes) => LogBytes += bytes;
 

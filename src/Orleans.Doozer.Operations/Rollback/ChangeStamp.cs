@@ -6,8 +6,8 @@ namespace Orleans.Doozer.Operations.Rollback;
 internal readonly record struct ChangeStamp(long TimeMs, string? Author)
 {
     /// <summary>
-    /// Determines whether two changes seem to belong to one transaction. The store records no boundaries, but the changes of a
-    /// transaction have the same time and author.
+    /// Determines whether two changes seem to belong to one transaction. The versions record no boundaries, but the changes of
+    /// a transaction have the same time and author.
     /// </summary>
     public bool SharesTransactionWith(ChangeStamp other) => TimeMs > 0 && this == other;
 }

@@ -51,6 +51,7 @@ internal static class ReadKind
     internal const int Files = 4;
     internal const int Position = 5;
     internal const int RevisionAtTime = 6;
+    internal const int Splits = 7;
 }
 
 /// <summary>The flags of a WAIT response, which specify the kind of change.</summary>

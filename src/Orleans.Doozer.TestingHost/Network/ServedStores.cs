@@ -41,6 +41,8 @@ internal sealed class ServedStores(TestReplica replica, WriteFaults writes) : IS
 
         public Revision? FindLastPurged(string scope, Revision from) => store.FindLastPurged(scope, from);
 
+        public TransactionSplits FindSplits(string path, Revision target) => store.FindSplits(path, target);
+
         public RequestId NewRequestId() => store.NewRequestId();
 
         public IEnumerable<byte[]> EncodeBackup(StoreView view, Glob glob, bool withVersions) =>

@@ -36,7 +36,8 @@ internal sealed class CompareRoutes(ViewerNode node, ReadBarrier barrier)
             view.Revision.Value, directory, found.From.Value, plan.Changes.Count, found.IsShort ? true : null, [.. listed],
             plan.Blocked.Count > 0 ? [.. plan.Blocked.Take(FilesMax).Select(static change => change.Path)] : null,
             found.Evicts ? true : null, plan.SkipsMembership ? true : null, plan.SkipsStreams ? true : null,
-            found.BeforeTransaction?.Value, [.. found.ListWarnings()],
+            found.BeforeTransaction?.Value, found.BeforeTransaction != found.Splits.BeforeTransaction ? true : null,
+            [.. found.ListRefusals()],
             context.MayWrite(plan.Changes.Select(static change => change.Path)));
         return TypedResults.Json(reply, ViewerJson.Shapes.CompareReply);
     }

@@ -125,8 +125,8 @@ internal sealed record FileDifference(
 
 internal sealed record CompareReply(
     long At, string Path, long From, int Count, bool? Short, IReadOnlyList<FileDifference> Files, IReadOnlyList<string>? Blocked,
-    bool? Evicts, bool? SkipsMembership, bool? SkipsStreams, long? BeforeTransaction, IReadOnlyList<string> Warnings,
-    bool Writable);
+    bool? Evicts, bool? SkipsMembership, bool? SkipsStreams, long? BeforeTransaction, bool? MayDivideTransaction,
+    IReadOnlyList<string> Warnings, bool Writable);
 
 internal sealed record RollbackBody(string? Path, [property: JsonRequired] long Revision, long? At = null, bool? Force = null);
 

@@ -9,8 +9,6 @@ namespace Orleans.Doozer.Viewer.Api;
 /// <summary>The differences between a path's state and an earlier one, with the rollback that removes them.</summary>
 internal sealed class DirectoryComparison
 {
-    private const int NamedFiles = 5;
-
     // One batch can hold several transactions of an author, which cannot be told apart.
     private const int BatchChanges = 1000;
 
@@ -32,8 +30,10 @@ internal sealed class DirectoryComparison
     /// <summary>Gets whether the rollback would evict the versions of the earlier state.</summary>
     public required bool Evicts { get; init; }
 
-    /// <summary>Gets the revision before the transaction that <see cref="From"/> seems to divide, or null.</summary>
+    /// <summary>Gets the revision before the transaction that <see cref="From"/> divides or seems to divide, or null.</summary>
     public required Revision? BeforeTransaction { get; init; }
+
+    public required TransactionSplits Splits { get; init; }
 
     /// <summary>Gets a description of each restored setting that has another spelling outside the path.</summary>
     public required IReadOnlyList<string> OtherSpellings { get; init; }
@@ -69,6 +69,13 @@ internal sealed class DirectoryComparison
         var restored = plan.Changes.Where(static change => change.Target is not null).Select(static change => change.Path);
         var spellings = WriteChecks.DescribeOtherSpellings(
             context, view, [.. restored], isIgnored: file => DoozerPath.IsAtOrBelow(file, path));
+        var splits = serving.Store.FindSplits(path, from);
+        var before = splits.BeforeTransaction;
+        if (!splits.IsComplete)
+        {
+            before ??= await GuessBeforeTransactionAsync(serving, path, from, oldest, cancellationToken);
+        }
+
         return new()
         {
             Path = path,
@@ -79,7 +86,8 @@ internal sealed class DirectoryComparison
             LastChanges = changed.ToDictionary(static file => file.Key, static file => file.Value.Last, StringComparer.Ordinal),
             Evicts = baseline is null
                 && new StoreVersions(view).WouldEvict(path, from, plan.Changes.Select(static change => change.Path)),
-            BeforeTransaction = await FindBeforeTransactionAsync(serving, path, from, oldest, cancellationToken),
+            BeforeTransaction = before,
+            Splits = splits,
             OtherSpellings = [.. spellings],
         };
     }
@@ -87,56 +95,18 @@ internal sealed class DirectoryComparison
     /// <summary>Returns the pattern of the files below a path.</summary>
     public static Glob FilesBelow(string path) => Glob.Parse(DoozerPath.Combine(path, "**"));
 
-    /// <summary>Names the first of some files, and counts the others.</summary>
-    public static string Name(IReadOnlyList<string> paths)
-    {
-        var names = string.Join(", ", paths.Take(NamedFiles));
-        return paths.Count > NamedFiles ? $"{names} and {paths.Count - NamedFiles} more" : names;
-    }
-
     /// <summary>Lists the reasons for which the rollback must be forced.</summary>
-    public IEnumerable<string> ListWarnings()
+    public IEnumerable<string> ListRefusals()
     {
-        if (Path == DoozerPath.Root)
-        {
-            yield return "/ contains every application's files";
-        }
-
-        if (BeforeTransaction is { } before)
-        {
-            yield return $"revision {From} seems to be inside a transaction, so only a part of that is undone; "
-                + $"revision {before} precedes all of it";
-        }
-
-        if (Transactions.Count > 1)
-        {
-            yield return $"the restore takes {Transactions.Count} transactions, and applications see the states between them";
-        }
-
-        if (Plan.Blocked.Count > 0)
-        {
-            var blocked = Name([.. Plan.Blocked.Select(static change => change.Path)]);
-            yield return $"these files are not restored, because an ephemeral file is in their place: {blocked}";
-        }
-
-        if (Plan.Changes.Where(change => change.RestoresPlaintext).Select(change => change.Path).ToList() is [_, ..] exposed)
-        {
-            yield return $"these encrypted files return to plaintext: {Name(exposed)}";
-        }
-
-        foreach (var spelling in OtherSpellings.Take(NamedFiles))
-        {
-            yield return spelling;
-        }
-
-        if (OtherSpellings.Count > NamedFiles)
-        {
-            yield return $"{OtherSpellings.Count} settings in total are stored under another spelling";
-        }
+        var refusals = new RollbackRefusals(Path, From, Plan, Transactions.Count, Splits.BeforeTransaction, Splits.CommonParent);
+        var listed = refusals.List().Concat(OtherSpellings.Take(RollbackRefusals.NamedFiles));
+        return OtherSpellings.Count > RollbackRefusals.NamedFiles
+            ? listed.Append($"{OtherSpellings.Count} settings in total are stored under another spelling")
+            : listed;
     }
 
     /// <summary>Follows the transaction of the oldest undone change back, if it starts at or before the revision.</summary>
-    private static async Task<Revision?> FindBeforeTransactionAsync(
+    private static async Task<Revision?> GuessBeforeTransactionAsync(
         ServingNode serving, string path, Revision from, DoozerEvent? undone, CancellationToken cancellationToken)
     {
         if (undone is null || undone.Revision.Value - from.Value >= DoozerTransaction.MaxParts)

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using Orleans.Doozer.Operations.Rollback;
 using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Viewer.Access;
 
@@ -52,7 +53,7 @@ internal sealed class RollbackRoutes(ViewerNode node)
         if (unseen.Count > 0)
         {
             throw ViewerException.Conflict(
-                $"nothing was restored: another client changed {DirectoryComparison.Name(unseen)} after the comparison; "
+                $"nothing was restored: another client changed {RollbackRefusals.Name(unseen)} after the comparison; "
                 + "compare again");
         }
 
@@ -63,10 +64,12 @@ internal sealed class RollbackRoutes(ViewerNode node)
                 + "repeated; use 'doozer rollback', which keeps a copy of them");
         }
 
-        if (body.Force != true && rollback.ListWarnings().FirstOrDefault() is { } warning)
+        if (body.Force != true && rollback.ListRefusals().ToList() is [_, ..] refusals)
         {
             throw new ViewerException(
-                StatusCodes.Status409Conflict, "force", $"nothing was restored: {warning}; to accept that, force the restore");
+                StatusCodes.Status409Conflict,
+                "force",
+                $"nothing was restored: {string.Join("; ", refusals)}; to accept that, force the restore");
         }
     }
 
@@ -124,7 +127,7 @@ internal sealed class RollbackRoutes(ViewerNode node)
         if (disturbed.Count > 0)
         {
             throw ViewerException.Conflict(
-                $"the files were restored in revision {last}, but another client changed {DirectoryComparison.Name(disturbed)} "
+                $"the files were restored in revision {last}, but another client changed {RollbackRefusals.Name(disturbed)} "
                 + "meanwhile; compare again");
         }
     }

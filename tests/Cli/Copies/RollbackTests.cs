@@ -51,20 +51,37 @@ public sealed class RollbackTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(0, false)]
-    [InlineData(1, true)]
-    [InlineData(2, false)]
-    public async Task Rollback_TargetInsideATransaction_Warns(int offset, bool warns)
+    [InlineData("/config", 0, null)]
+    [InlineData("/config", 1, "is inside a transaction")]
+    [InlineData("/config", 2, null)]
+    [InlineData("/config/ann", 0, "/config contains")]
+    [InlineData("/config/ann", 2, null)]
+    public async Task Rollback_UndoesAPartOfATransaction_NeedsForce(string path, int offset, string? refusal)
     {
-        long before = Store.Set("/config/a", "1");
-        Store.WallMs++;
-        await CommandRun.WithInputAsync("/config/b 1\n/config/c 1\n", "-a", $"doozer:?ca={_host.Address}", "load");
-        Store.WallMs++;
-        Store.Set("/config/a", "2");
+        string[] command = ["rollback", path, "--to", $"{await TransferAsync() + offset}"];
+        Revision before = Store.Current.Revision;
 
-        CommandResult result = await RunAsync("rollback", "/config", "--to", $"{before + offset}");
+        CommandResult result = await RunAsync(command);
 
-        Assert.Equal((0, warns), (result.ExitCode, result.Error.Contains("inside a transaction", StringComparison.Ordinal)));
+        Assert.Equal((refusal is null ? 0 : 2, refusal is null), (result.ExitCode, Store.Current.Revision > before));
+        Assert.Contains(refusal ?? "rolled", result.Error, StringComparison.Ordinal);
+        Assert.Equal(0, (await RunAsync([.. command, "--force"])).ExitCode);
+        Assert.Equal("1", Store.Current.GetEntry("/config/ann/name")!.Text);
+    }
+
+    [Fact]
+    public async Task Rollback_TargetSeemsInsideATransactionThatLeftTheHistory_OnlyWarns()
+    {
+        long before = await TransferAsync();
+        for (int i = 0; i < 1100; i++)
+        {
+            Store.Nop();
+        }
+
+        CommandResult result = await RunAsync("rollback", "/config", "--to", $"{before + 1}");
+
+        Assert.Equal(0, result.ExitCode);
+        Assert.Contains("seems to be inside a transaction", result.Error, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -245,18 +262,20 @@ public sealed class RollbackTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Rollback_EphemeralFileIsInThePlaceOfAFile_RestoresTheOthersAndFailsUntilItIsGone()
+    public async Task Rollback_EphemeralFileIsInThePlaceOfAFile_NeedsForceAndFailsUntilItIsGone()
     {
         Store.Set("/app/a", "1");
         string[] command = ["rollback", "/app", "--to", $"{Store.Set("/app/b", "1")}"];
         Store.Set("/app/a", "2");
         LeaseId lease = await SetEphemeralAsync("/app/b");
 
-        CommandResult first = await RunAsync(command);
-        CommandResult second = await RunAsync(command);
+        CommandResult refused = await RunAsync(command);
+        CommandResult first = await RunAsync([.. command, "--force"]);
+        CommandResult second = await RunAsync([.. command, "--force"]);
         Store.Delete(lease.Path);
         CommandResult third = await RunAsync(command);
 
+        Assert.Equal((2, ""), (refused.ExitCode, refused.Output));
         Assert.Equal((1, "change /app/a\n"), (first.ExitCode, first.Output));
         Assert.Equal((1, ""), (second.ExitCode, second.Output));
         Assert.DoesNotContain("needs no change", second.Error, StringComparison.Ordinal);
@@ -294,6 +313,17 @@ public sealed class RollbackTests : IAsyncLifetime
 
         Assert.Equal((0, changes), (result.ExitCode, result.Output));
         Assert.Equal(path == "/", result.Error.Contains("/orleans-stream are skipped", StringComparison.Ordinal));
+    }
+
+    /// <summary>Changes two directories in one transaction, and then another file. Returns the revision before both.</summary>
+    private async Task<long> TransferAsync()
+    {
+        long before = Store.Set("/config/ann/name", "1");
+        Store.WallMs++;
+        await CommandRun.WithInputAsync("/config/ann/sum 60\n/config/bob/sum 40\n", "-a", $"doozer:?ca={_host.Address}", "load");
+        Store.WallMs++;
+        Store.Set("/config/ann/name", "2");
+        return before;
     }
 
     /// <summary>Writes an ephemeral file, which is a tombstone if it is below /grain.</summary>

@@ -59,6 +59,8 @@ public sealed class VerbDenialTests : IAsyncLifetime
         ["READ names"] = directory => Read(ReadKind.Names, directory),
         ["READ files"] = directory => Read(ReadKind.Files, $"{directory}/*"),
         ["READ revision at a time"] = directory => Read(ReadKind.RevisionAtTime, $"{directory}/*"),
+        ["READ splits"] = directory =>
+            Call(DoozerVerb.Read, new ReadCall { Kind = ReadKind.Splits, Path = $"{directory}/a", Target = Written }),
         ["WATCH"] = directory =>
             Call(DoozerVerb.Watch, new WatchCall { Stream = Stream, Number = 1, Added = { Pattern(directory) } }),
         ["FOLLOW"] = directory => Call(DoozerVerb.Follow, new FollowCall { Alone = Pattern(directory) }),

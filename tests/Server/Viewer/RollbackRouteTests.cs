@@ -64,6 +64,23 @@ public sealed class RollbackRouteTests(OneNode one) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Rollback_TransactionAlsoChangedASibling_NamesTheParentAndNeedsForce()
+    {
+        var revision = await CommitAsync(("ann/sum", "60"), ("bob/sum", "40")) - 2;
+        var path = $"{_path}/ann";
+
+        var comparison = await _site.GetJsonAsync($"/api/compare?path={path}&revision={revision}");
+        using var refused = await RollBackAsync(new { path, revision });
+        await AccessTests.RequireRefusalAsync(refused, HttpStatusCode.Conflict, "force");
+
+        var warning = Assert.Single(comparison.GetProperty("warnings").EnumerateArray()).GetString();
+        Assert.Contains($"{_path} contains", warning, StringComparison.Ordinal);
+        Assert.Equal(2, await CountDifferencesAsync(revision));
+        using var forced = await RollBackAsync(new { path, revision, force = true });
+        Assert.Equal(1, await CountDifferencesAsync(revision));
+    }
+
+    [Fact]
     public async Task Compare_RevisionIsZero_IsRejected()
     {
         using var response = await _site.GetAsync($"/api/compare?path={_path}&revision=0");

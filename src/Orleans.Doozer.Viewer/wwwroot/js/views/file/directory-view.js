@@ -16,7 +16,7 @@ import { confirmRollback } from './rollback-dialog.js';
 /**
  * @typedef {import('../../main.js').App} App
  * @typedef {{ path: string, change: 'created' | 'changed' | 'deleted', wasRevision?: number, wasLength?: number, revision?: number, time?: number, author?: string, was?: import('../../types.js').Value, now?: import('../../types.js').Value }} Difference
- * @typedef {{ at: number, path: string, from: number, count: number, short?: boolean, skipsMembership?: boolean, skipsStreams?: boolean, blocked?: string[], beforeTransaction?: number, warnings: string[], writable: boolean, files: Difference[] }} Comparison
+ * @typedef {{ at: number, path: string, from: number, count: number, short?: boolean, skipsMembership?: boolean, skipsStreams?: boolean, blocked?: string[], beforeTransaction?: number, mayDivideTransaction?: boolean, warnings: string[], writable: boolean, files: Difference[] }} Comparison
  */
 
 const MINUTE = 60_000;
@@ -125,9 +125,10 @@ export class DirectoryView {
 
     /** @param {Comparison} found */
     #draw(found) {
-        const { files, count, from, short, blocked, skipsMembership, skipsStreams, warnings, writable } = found;
+        const { files, count, from, short, blocked, skipsMembership, skipsStreams, mayDivideTransaction, warnings, writable } = found;
         fill(this.result, short && h('p', { class: 'notice warning' }, 'The history does not go back that far: older changes are missing here.'),
             ...warnings.map((warning) => h('p', { class: 'notice warning' }, 'Warning: ', visible(warning), '.')),
+            mayDivideTransaction && h('p', { class: 'notice warning' }, 'This revision seems to be inside a transaction, so a restore may undo only a part of that.'),
             skipsMembership && h('p', { class: 'notice warning' }, 'The membership tables in /orleans are skipped, because a restore stops their running silos.'),
             skipsStreams && h('p', { class: 'notice warning' }, 'The stream events in /orleans-stream are skipped, because a restore loses and repeats events.'),
             h('p', { 'data-testid': 'since-summary' }, count === 0 ? `No ${blocked || skipsMembership || skipsStreams ? 'other ' : ''}differences.` : `${plural(count, 'file')} ${count === 1 ? 'is' : 'are'} different from revision ${integer(from)}.`),

@@ -1,0 +1,69 @@
+namespace Orleans.Doozer.Operations.Rollback;
+
+/// <summary>
+/// The reasons for which a rollback must be forced, in the CLI, the web UI and the HTTP API. Like any write, it must also pass
+/// the check for another spelling of a setting.
+/// </summary>
+/// <param name="Path">The path that is rolled back.</param>
+/// <param name="Target">The revision to return to.</param>
+/// <param name="Plan">The writes.</param>
+/// <param name="Transactions">The number of transactions that they need.</param>
+/// <param name="BeforeTransaction">The revision before the transaction that the history shows the target to divide.</param>
+/// <param name="CommonParent">The ancestor that has all data of the undone transactions, if the path does not.</param>
+internal sealed record RollbackRefusals(
+    string Path, Revision Target, RollbackPlan Plan, int Transactions, Revision? BeforeTransaction, string? CommonParent)
+{
+    /// <summary>The number of files that a message names.</summary>
+    public const int NamedFiles = 5;
+
+    /// <summary>Names the first of some files, and counts the others.</summary>
+    public static string Name(IReadOnlyList<string> paths)
+    {
+        var names = string.Join(", ", paths.Take(NamedFiles));
+        return paths.Count > NamedFiles ? $"{names} and {paths.Count - NamedFiles} more" : names;
+    }
+
+    /// <summary>Lists each cause with its remedy. A rollback that changes nothing has none.</summary>
+    public IEnumerable<string> List()
+    {
+        if (Plan.Changes.Count == 0 && Plan.Blocked.Count == 0)
+        {
+            yield break;
+        }
+
+        if (Path == DoozerPath.Root)
+        {
+            yield return "/ contains every application's files; choose a smaller directory";
+        }
+
+        if (BeforeTransaction is { } before)
+        {
+            yield return $"revision {Target} is inside a transaction, so only a part of that is undone; "
+                + $"revision {before} precedes all of it";
+        }
+
+        if (CommonParent is { } parent)
+        {
+            yield return $"a transaction after revision {Target} also changed files outside {Path}, so only a part of that is "
+                + $"undone; {parent} contains all of them";
+        }
+
+        if (Transactions > 1)
+        {
+            yield return $"{Plan.Changes.Count} files need {Transactions} transactions, and applications see the states between "
+                + "them; choose a smaller directory";
+        }
+
+        if (Plan.Blocked.Count > 0)
+        {
+            var blocked = Name([.. Plan.Blocked.Select(static change => change.Path)]);
+            yield return $"{blocked} cannot be restored, because an ephemeral file is in its place; wait until that is gone";
+        }
+
+        if (Plan.Changes.Where(change => change.RestoresPlaintext).Select(change => change.Path).ToList() is [_, ..] exposed)
+        {
+            yield return $"the encrypted value of {Name(exposed)} returns to plaintext; "
+                + "choose a later target, or run 'doozer encrypt' afterward";
+        }
+    }
+}
