@@ -2,7 +2,6 @@ using System.Globalization;
 using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Copies;
-using Orleans.Doozer.KeyStore.Protocol;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
@@ -28,8 +27,8 @@ internal sealed class LogCommand : Verb
 
         {StampText.Help}
         The log covers the node's retained history and the versioned directories. If a
-        file's last change is older, that change is printed. With -r, changes after that
-        revision are omitted.
+        file's last change is older or was purged, that change is printed too. With -r,
+        changes after that revision are omitted.
 
         The exit code is 3 if there are no changes.
 
@@ -39,27 +38,30 @@ internal sealed class LogCommand : Verb
     {
         using Session session = await context.OpenSessionAsync(cancellationToken);
         long newest = await context.GetRevisionAsync(session, cancellationToken);
-        var printed = new HashSet<string>(StringComparer.Ordinal);
         var request = new Request { Verb = DoozerVerb.History, Path = context.Path, Offset = PageChanges, Rev = newest };
-        for (bool more = true; more;)
+        HistoryAnswer page = await FetchPageAsync(session, request, cancellationToken);
+        Queue<Line> files = await ReadLastChangesAsync(session, context.Path, newest, cancellationToken);
+        bool isEmpty = page.Changes.Count == 0 && files.Count == 0;
+        while (true)
         {
-            HistoryAnswer answer = await FetchPageAsync(session, request, cancellationToken);
-            foreach (HistoryChange change in answer.Changes)
+            foreach (HistoryChange change in page.Changes)
             {
-                string kind = (change.Flags & DoozerFlag.Delete) != 0 ? "del"
-                    : (change.Flags & DoozerFlag.Set) != 0 ? "set"
-                    : "nop";
-                Print(context.Output, change.Rev, kind, change.Len, change.Path, change.TimeMs, change.Author);
-                printed.Add(change.Path);
+                PrintUnlisted(context.Output, files, change.Rev);
+                Print(context.Output, new(change.Rev, KindOf(change), change.Len, change.Path, change.TimeMs, change.Author));
                 request.Rev = change.Rev - 1;
             }
 
             await context.Output.FlushAsync(cancellationToken);
-            more = answer.More;
+            if (!page.More)
+            {
+                break;
+            }
+
+            page = await FetchPageAsync(session, request, cancellationToken);
         }
 
-        await PrintOlderAsync(context, session, newest, printed, cancellationToken);
-        if (printed.Count == 0)
+        PrintUnlisted(context.Output, files, listed: 0);
+        if (isEmpty)
         {
             string? hint = await context.GetDirectoryHintAsync(session, cancellationToken);
             context.Console.WriteError(hint ?? $"No changes to {context.Path} in the history");
@@ -69,24 +71,38 @@ internal sealed class LogCommand : Verb
         return ExitCode.Success;
     }
 
-    /// <summary>Prints each file's last change if it is older than the history, using the file's metadata.</summary>
-    private static async Task PrintOlderAsync(
-        VerbContext context, Session session, long newest, HashSet<string> printed, CancellationToken cancellationToken)
+    /// <summary>Returns each file's last change, newest first. The history lacks it if it is older, or was purged.</summary>
+    private static async Task<Queue<Line>> ReadLastChangesAsync(
+        Session session, string glob, long newest, CancellationToken cancellationToken)
     {
-        var older = new List<(long Revision, int Length, string Path, long TimeMs, string Author)>();
-        var snapshot = new SnapshotReader(session, context.Path, DoozerRevision.Current);
-        await foreach (SnapshotFile file in snapshot.ReadFilesAsync(cancellationToken))
+        List<Line> files = await new SnapshotReader(session, glob, DoozerRevision.Current).ReadFilesAsync(cancellationToken)
+            .Where(file => file.Revision <= newest)
+            .Select(file => new Line(file.Revision, "set", file.Value.Length, file.Path, file.TimeMs, file.AuthorName))
+            .ToListAsync(cancellationToken);
+        return new(files.OrderByDescending(file => file.Revision));
+    }
+
+    /// <summary>Prints the files' last changes that are newer than the next listed change, and skips that one.</summary>
+    private static void PrintUnlisted(OutputWriter output, Queue<Line> files, long listed)
+    {
+        while (files.TryPeek(out Line? file) && file.Revision >= listed)
         {
-            if (file.Revision <= newest && printed.Add(file.Path))
+            files.Dequeue();
+            if (file.Revision > listed)
             {
-                older.Add((file.Revision, file.Value.Length, file.Path, file.TimeMs, file.AuthorName));
+                Print(output, file);
             }
         }
+    }
 
-        foreach (var (revision, length, path, timeMs, author) in older.OrderByDescending(file => file.Revision))
+    private static string KindOf(HistoryChange change)
+    {
+        if ((change.Flags & DoozerFlag.Delete) != 0)
         {
-            Print(context.Output, revision, "set", length, path, timeMs, author);
+            return "del";
         }
+
+        return (change.Flags & DoozerFlag.Set) != 0 ? "set" : "nop";
     }
 
     private static async Task<HistoryAnswer> FetchPageAsync(Session session, Request request, CancellationToken cancellationToken)
@@ -97,9 +113,10 @@ internal sealed class LogCommand : Verb
             : HistoryAnswer.Parser.ParseFrom(response.Value);
     }
 
-    private static void Print(
-        OutputWriter output, long revision, string kind, int length, string path, long timeMs, string author) =>
-        output.Write(string.Create(
-            CultureInfo.InvariantCulture,
-            $"{StampText.Time(timeMs)} {revision} {kind} {length} {path} {StampText.Author(author)}\n"));
+    private static void Print(OutputWriter output, Line line) => output.Write(string.Create(
+        CultureInfo.InvariantCulture,
+        $"{StampText.Time(line.TimeMs)} {line.Revision} {line.Kind} {line.Length} {line.Path} "
+        + $"{StampText.Author(line.Author)}\n"));
+
+    private sealed record Line(long Revision, string Kind, int Length, string Path, long TimeMs, string Author);
 }

@@ -244,6 +244,13 @@ internal sealed class RequestRunner(
             session.CloseGracefully?.Invoke();
             return null;
         }
+        catch (DoozerTooLateException refusal) when (_knowsExtensions)
+        {
+            // Only the node knows whether the revision was compacted or purged. The original clients expect no detail.
+            var response = ErrorResponses.Of(refusal.Code);
+            response.ErrDetail = refusal.Message;
+            return response;
+        }
         catch (DoozerException refusal)
         {
             return ErrorResponses.Of(refusal.Code, refusal.Message);

@@ -47,7 +47,7 @@ internal static class ServerError
         bool isDenied = IsAccessDenied(response);
         string name = isDenied ? "" : $"{Name(response.ErrCode)}: ";
         string text = $"{name}{(isExplained && !request.HasPath ? detail : Describe(request, response.ErrCode, detail))}";
-        bool isRepeated = response.ErrCode == Other || detail.Length == 0 || isExplained;
+        bool isRepeated = response.ErrCode is Other or TooLate || detail.Length == 0 || isExplained;
         return new ServerErrorException(response.ErrCode, isRepeated ? text : $"{text} ({detail})")
         {
             IsFinal = isDenied,
@@ -79,6 +79,7 @@ internal static class ServerError
         TagInUse => "two requests carried the same tag; this is a bug in doozer, please report it",
         UnknownVerb => "the node does not support this command; its version may be older than this client",
         ReadOnly => "no reachable node accepts writes; add other nodes to the URI with ca=",
+        TooLate when detail.Length > 0 => detail,
         TooLate => $"revision {request.Rev} is no longer in the history; use a later one ('doozer rev' prints the current one)",
         RevisionMismatch => $"the file has another revision; 'doozer stat {request.Path}' prints it",
         BadPath => $"the node rejects the path \"{request.Path}\"",

@@ -30,8 +30,8 @@ public sealed class PurgeTests : IAsyncLifetime
     [InlineData("-r REV export /app")]
     [InlineData("-r REV wait /app/secret/*")]
     [InlineData("rollback /app --to REV")]
-    [InlineData("rollback /app --to 2026-06-01T12:01Z")]
-    public async Task Command_BeforeThePurgeOfADeletedFile_FailsAndChangesNothing(string command)
+    [InlineData("rollback /app --to 2026-06-01T12:01Z", "is not known")]
+    public async Task Command_BeforeThePurgeOfADeletedFile_FailsAndChangesNothing(string command, string cause = "purged")
     {
         Assert.Equal(0, (await RunAsync("versions purge /app/secret --force")).ExitCode);
         var purged = Store.Current.Revision;
@@ -39,6 +39,7 @@ public sealed class PurgeTests : IAsyncLifetime
         CommandResult result = await RunAsync(command.Replace("REV", $"{_plain}", StringComparison.Ordinal));
 
         Assert.NotEqual(0, result.ExitCode);
+        Assert.Contains(cause, result.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("hunter2", result.Output + result.Error, StringComparison.Ordinal);
         Assert.Equal(purged, Store.Current.Revision);
     }
@@ -51,6 +52,19 @@ public sealed class PurgeTests : IAsyncLifetime
         CommandResult log = await RunAsync("log /app/**");
 
         Assert.Equal(["/app/port", "/app/port"], log.Output.TrimEnd().Split('\n').Select(line => line.Split(' ')[4]));
+    }
+
+    [Fact]
+    public async Task Log_ExistingFileWasPurged_PrintsItsLastChangeInOrder()
+    {
+        long[] revisions = [Store.Set("/shop/flag", "1"), Store.Set("/shop/password", "new"), Store.Set("/shop/flag", "2")];
+        await RunAsync("versions purge /shop/password --force");
+
+        CommandResult log = await RunAsync("log /shop/**");
+
+        Assert.Equal(
+            revisions.OrderDescending().Select(revision => $"{revision}"),
+            log.Output.TrimEnd().Split('\n').Select(line => line.Split(' ')[1]));
     }
 
     [Fact]
