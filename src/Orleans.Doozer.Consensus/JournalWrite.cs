@@ -28,7 +28,13 @@ public sealed record DecidedWrite(Slot DecidedTo) : JournalWrite;
 /// The slots up to <paramref name="TruncatedTo"/> are covered by the base snapshot and are removed from the log.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TruncateWrite(Slot TruncatedTo) : JournalWrite;
+public sealed record TruncateWrite(Slot TruncatedTo) : JournalWrite
+{
+    /// <summary>
+    /// Gets whether the journal then overwrites all removed entries and replaced snapshots. A restart cancels that work.
+    /// </summary>
+    public bool Erases { get; init; }
+}
 
 /// <summary>What an acceptor holds in a slot.</summary>
 /// <param name="Slot">The slot.</param>

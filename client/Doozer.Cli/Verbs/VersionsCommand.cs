@@ -144,13 +144,18 @@ internal sealed class VersionsCommand : Verb
     private async Task PurgeAsync(VerbContext context, Session session, string path, CancellationToken cancellationToken)
     {
         RequireForce(context, "purge");
+        if (DoozerPath.Describe(path) is { } problem)
+        {
+            throw new CommandException($"nothing was purged: {problem}");
+        }
+
         (VersionList list, _) = await ReadAsync(session, cancellationToken);
         bool isVersioned = list.Find(path) is not null
             || list.Directories.Any(directory => DoozerPath.IsAtOrBelow(directory.Path, path));
         bool isKnown = isVersioned || await IsKnownAsync(session, path, cancellationToken);
 
         // Another node may have a longer history, so even an unknown path is purged.
-        await WriteAsync(session, ControlPaths.PurgedVersions, ByteString.CopyFromUtf8(path), null, cancellationToken);
+        await session.Client.PurgeAsync(path, cancellationToken);
         if (await NodeFormats.IsAnyBelowAsync(session, Expiry.Format, cancellationToken))
         {
             throw new CommandException(
@@ -162,7 +167,8 @@ internal sealed class VersionsCommand : Verb
             throw new ExitException($"{path} does not exist, and has no history to purge; check its spelling", ExitCode.NoFile);
         }
 
-        context.Console.WriteError($"purged the old values of {path}; earlier backups still have them");
+        context.Console.WriteError(
+            $"purged the old values of {path}; they leave each node's disk within 70 minutes, and earlier backups keep them");
     }
 
     /// <summary>Determines whether a path exists, or whether the history has a change at or below it.</summary>
@@ -188,10 +194,10 @@ internal sealed class VersionsCommand : Verb
     }
 
     private static async Task WriteAsync(
-        Session session, string path, ByteString value, long? expected, CancellationToken cancellationToken)
+        Session session, string path, ByteString value, long expected, CancellationToken cancellationToken)
     {
         var write = new DoozerWrite(WriteKind.Set, path, value.Memory);
-        var transaction = DoozerTransaction.OfOne(write, new(expected ?? DoozerRevision.Any), CompareKind.At);
+        var transaction = DoozerTransaction.OfOne(write, new(expected), CompareKind.At);
         if (!(await session.CommitAsync(path, transaction, cancellationToken)).Succeeded)
         {
             throw new ExitException("the list was modified concurrently; run the command again", ExitCode.RevisionMismatch);

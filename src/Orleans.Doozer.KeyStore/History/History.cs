@@ -64,6 +64,9 @@ public sealed class History
     /// </summary>
     internal long LogBytes { get; private set; }
 
+    /// <summary>Gets the revision of the last purge since the state was loaded, or 0. Only the writer may read it.</summary>
+    internal Revision LastPurge { get; private set; }
+
     /// <summary>
     /// Gets the state at a revision, or returns false if the revision is no longer retained or is in the future. Rebuilding an
     /// old state replays up to half of <see cref="StateMachineOptions.WholeStateRevisions"/> changes. The last rebuilt state is
@@ -236,6 +239,7 @@ public sealed class History
             return;
         }
 
+        LastPurge = new(_written);
         var oldest = OldestAt(_floor);
         for (var revision = _written - 1; revision >= oldest && _ring[revision] is { } record; revision--)
         {

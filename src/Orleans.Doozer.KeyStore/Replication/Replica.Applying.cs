@@ -16,6 +16,7 @@ public sealed partial class Replica
         }
 
         _snapshotRequested = snapshot.Slot;
+        _erasure.OnRestored(snapshot);
         RecordState();
         ReadFormat();
     }

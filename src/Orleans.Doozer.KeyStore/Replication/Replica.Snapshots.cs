@@ -24,6 +24,7 @@ public sealed partial class Replica
         _machine.ForgetBelow(slot);
         _schedule!.Trim(slot);
         _retention.OnSnapshotSaved(slot, _machine.BaseSlot - baseSlot, _machine.BaseLogBytes - baseBytes);
+        _erasure.OnSnapshotSaved(slot);
         TruncateLog(nowMs, effects);
     }
 
@@ -108,6 +109,7 @@ public sealed partial class Replica
     private void SnapshotIfDue(Effects effects)
     {
         CompactIfShort(effects);
+        SnapshotIfPurged(effects);
 
         // Start a snapshot only after the previous one is saved and has become BaseSlot, because IsDue measures from BaseSlot.
         if (!IsSavingSnapshot && _snapshots.IsDue(_machine!) && _machine!.CandidateSnapshotBytes <= Disk.Room.MaxSnapshotBytes)
@@ -128,6 +130,34 @@ public sealed partial class Replica
         }
     }
 
+    /// <summary>Replaces the whole log after a purge. Like <see cref="CompactIfShort"/>, it costs a restart's history.</summary>
+    private void SnapshotIfPurged(Effects effects)
+    {
+        var purge = _machine!.History.LastPurge;
+        if (!_erasure.NeedsSnapshot(purge) || IsSavingSnapshot)
+        {
+            return;
+        }
+
+        var rank = Voters!.Voters.TakeWhile(voter => voter != _self).Count();
+        if (!_erasure.IsSnapshotDue(rank, WallMs))
+        {
+            return;
+        }
+
+        if (_machine.BaseSlot == Applied)
+        {
+            // A repair or a compaction has already saved that snapshot.
+            _erasure.OnSnapshotRequested(Applied, purge, WallMs);
+            _erasure.OnSnapshotSaved(Applied);
+        }
+        else if (_machine.SnapshotBytes <= Disk.Room.MaxSnapshotBytes)
+        {
+            _erasure.OnSnapshotRequested(Applied, purge, WallMs);
+            RequestSnapshot(_machine.RetainStateFrom(Applied), effects);
+        }
+    }
+
     private void RequestSnapshot(Slot slot, Effects effects)
     {
         _snapshotRequested = slot;
@@ -142,6 +172,11 @@ public sealed partial class Replica
         if (_retention.TakeTruncation(Disk.IsFull || Disk.Room.IsShort, nowMs) is { } slot)
         {
             _acceptor.Truncate(slot, effects.Writes);
+        }
+
+        if (!IsRebuilding && _erasure.TakeErasure(_acceptor.Log.TruncatedTo))
+        {
+            effects.Writes.Add(new TruncateWrite(_acceptor.Log.TruncatedTo) { Erases = true });
         }
     }
 }

@@ -48,6 +48,7 @@ public sealed partial class Replica
     private readonly EarlyDecisions _early;
     private readonly RecentStates _states;
     private readonly SnapshotPolicy _snapshots;
+    private readonly ErasurePolicy _erasure;
     private readonly DecodedBatchCache _batches;
     private StateMachine? _machine;
     private ConfigurationSchedule? _schedule;
@@ -93,6 +94,7 @@ public sealed partial class Replica
         _areVotesVerified = persisted.Promised == Ballot.Zero;
         _batches = new DecodedBatchCache(options.State.Format, options.DecodedBytes);
         _snapshots = new SnapshotPolicy(options, new DeterministicRandom(~seed));
+        _erasure = new ErasurePolicy(options);
         _repair = new DiskRepair(snapshotSlot);
         Invariant.Require(
             persisted.TruncatedTo <= snapshotSlot,
@@ -412,6 +414,7 @@ public sealed partial class Replica
         {
             RepairIfDue(nowMs, effects);
             CompactIfShort(effects);
+            SnapshotIfPurged(effects);
             _catchUpMeter.Tick(Decided - Applied, _catchUp, nowMs);
             _proposer.Tick(nowMs, effects.Messages);
             _reads.Tick(nowMs, effects);

@@ -83,6 +83,12 @@ public sealed record ReplicaOptions
     /// </summary>
     public long SnapshotBytes { get; init; } = 64L << 20;
 
+    /// <summary>Gets the shortest time between two snapshots that purges make due. The default is one hour.</summary>
+    public long ErasureIntervalMs { get; init; } = 3_600_000;
+
+    /// <summary>Gets how much later each voter takes such a snapshot than the previous one. The default is 60,000.</summary>
+    public long ErasureStaggerMs { get; init; } = 60_000;
+
     /// <summary>
     /// Gets how many bytes of applied batches stay in memory for slightly lagging nodes. Older batches are read from the
     /// journal when fetched. It may differ between nodes. The default is 4 MiB.

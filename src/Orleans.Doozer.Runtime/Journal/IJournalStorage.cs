@@ -15,6 +15,9 @@ internal interface IJournalStorage : IDisposable
     /// <summary>Gets whether obsolete data is waiting for removal: truncated log entries or replaced snapshots.</summary>
     bool HasObsoleteData { get; }
 
+    /// <summary>Gets whether <see cref="Erase"/> has work that it can do now.</summary>
+    bool CanErase => false;
+
     /// <summary>Gets a problem that does not yet prevent writes, or null if none is known. Any thread may read it.</summary>
     string? Problem { get; }
 
@@ -51,4 +54,9 @@ internal interface IJournalStorage : IDisposable
 
     /// <summary>Removes a small, bounded amount of obsolete data.</summary>
     void Clean();
+
+    /// <summary>Overwrites a small, bounded part of the removed data, as <see cref="TruncateWrite.Erases"/> requests.</summary>
+    void Erase()
+    {
+    }
 }

@@ -16,6 +16,9 @@ internal static class JournalDatabase
     /// <summary>The format that this version writes. Newer formats are rejected, because it could miss their promises.</summary>
     public const long Format = 5;
 
+    /// <summary>How long a statement waits for another connection's lock.</summary>
+    public const int BusyTimeoutMs = 10_000;
+
     // "Dooz" in ASCII. It distinguishes a journal from other SQLite databases, also for file(1).
     private const long ApplicationId = 0x446F6F7A;
 
@@ -200,7 +203,7 @@ internal static class JournalDatabase
                 KeepWalOnClose(connection);
             }
 
-            Pragma(connection, "busy_timeout=10000");
+            Pragma(connection, FormattableString.Invariant($"busy_timeout={BusyTimeoutMs}"));
             return connection;
         }
         catch

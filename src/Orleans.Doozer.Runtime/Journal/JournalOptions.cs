@@ -22,6 +22,9 @@ internal sealed record JournalOptions
     /// </summary>
     public long TruncateBytes { get; init; } = 256 << 10;
 
+    /// <summary>The number of pages that one step of an erasure examines. Votes wait for that step.</summary>
+    public int ErasePages { get; init; } = 256;
+
     /// <summary>The number of WAL pages that triggers a checkpoint. Tests that copy the files use 0 for never.</summary>
     public int CheckpointPages { get; init; } = 1_000;
 
@@ -73,4 +76,7 @@ internal enum JournalStep
 
     /// <summary>A removal of obsolete data is committed.</summary>
     AfterClean,
+
+    /// <summary>The files no longer have the data that was removed before the erasure began.</summary>
+    AfterErasure,
 }

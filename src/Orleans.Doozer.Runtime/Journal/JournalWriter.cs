@@ -48,6 +48,9 @@ internal sealed class JournalWriter(
     // After an error, the disk's contents are unknown. A node that is stopping leaves the cleanup to its next start.
     private bool NeedsCleaning => !_stopping && _fault is null && storage.HasObsoleteData;
 
+    // An erasure frees no space, so votes never wait for its completion as they do for the cleanup.
+    private bool NeedsErasing => !_stopping && _fault is null && storage.CanErase;
+
     /// <summary>See <see cref="IJournal.IsFull"/>.</summary>
     public bool IsFull => GetSpaceLevel() != SpaceLevel.Enough;
 
@@ -208,6 +211,10 @@ internal sealed class JournalWriter(
         {
             Commit([new(target => target.Clean(), null)], null, JournalStep.AfterClean);
         }
+        else if (NeedsErasing)
+        {
+            Commit([new(target => target.Erase(), null)], null, JournalStep.AfterClean);
+        }
         else
         {
             return;
@@ -279,7 +286,7 @@ internal sealed class JournalWriter(
         lock (_gate)
         {
             var isDue = false;
-            while (!_isAwaited && !_stopping && !isDue && _pieces.Count == 0 && !NeedsCleaning)
+            while (!_isAwaited && !_stopping && !isDue && _pieces.Count == 0 && !NeedsCleaning && !NeedsErasing)
             {
                 isDue = !Monitor.Wait(_gate, options.LazyFlush);
             }

@@ -139,11 +139,19 @@ public sealed class SqliteJournal : IJournal
 
     /// <inheritdoc/>
     public void AppendWithReplies(
-        string store, IReadOnlyList<JournalWrite> writes, Action<JournalException?>? completed, long replyBytes) =>
+        string store, IReadOnlyList<JournalWrite> writes, Action<JournalException?>? completed, long replyBytes)
+    {
+        if (completed is null && writes.Any(static write => write is TruncateWrite { Erases: true }))
+        {
+            // A callback makes the writes commit now, so that the erasure does not wait for the lazy flush.
+            completed = static _ => { };
+        }
+
         _writer.Append(
             storage => storage.Write(store, writes),
             completed,
             replyBytes + writes.OfType<AcceptWrite>().Sum(write => (long)write.Entry.Batch.Length));
+    }
 
     /// <inheritdoc/>
     /// <remarks>The chunks stay readable during an enumeration, even if the snapshot is replaced. If it was replaced before the

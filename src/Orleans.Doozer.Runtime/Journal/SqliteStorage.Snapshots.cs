@@ -13,6 +13,7 @@ internal sealed partial class SqliteStorage
     private const int TruncationDelayMs = 10_000;
 
     private readonly HashSet<Store> _truncated = [];
+    private readonly HashSet<Store> _unerased = [];
     private readonly HashSet<string> _saving = new(StringComparer.Ordinal);
     private readonly Dictionary<Store, long> _truncationDueMs = [];
     private readonly List<(Store Store, long Generation)> _replaced = [];
@@ -26,6 +27,8 @@ internal sealed partial class SqliteStorage
 
     public bool HasObsoleteData =>
         _truncated.Count > 0 || (_replaced.Count > 0 && _replaced.Exists(old => _pins.IsFree(old.Store.Name, old.Generation)));
+
+    public bool CanErase => _eraser.IsRunning ? !_eraser.IsPaused : _unerased.Count > 0 && _unerased.Any(IsClean);
 
     private bool IsSettled => _saving.Count == 0 && _replaced.Count == 0 && _truncated.Count == 0
         && _truncationDueMs.Values.All(static dueMs => Environment.TickCount64 > dueMs);
@@ -91,6 +94,19 @@ internal sealed partial class SqliteStorage
             }
         }
     }
+
+    public void Erase()
+    {
+        if (!_eraser.IsRunning)
+        {
+            // A pass covers only the rows that were deleted before its start.
+            _unerased.RemoveWhere(IsClean);
+        }
+
+        _eraser.Step();
+    }
+
+    private bool IsClean(Store store) => !_truncated.Contains(store) && !_replaced.Exists(old => old.Store == store);
 
     private void CleanLog(Store store, int number)
     {

@@ -16,6 +16,7 @@ internal sealed partial class SqliteStorage : IJournalStorage
     private readonly JournalBound _bound;
     private readonly BoundFile _boundFile;
     private readonly OpenJournalFiles _files;
+    private readonly JournalEraser _eraser;
     private readonly SnapshotPins _pins;
     private readonly RecordHash _hash = new();
     private readonly Dictionary<string, Store> _stores = new(StringComparer.Ordinal);
@@ -67,6 +68,7 @@ internal sealed partial class SqliteStorage : IJournalStorage
             _bound = JournalBound.Of(reader, path);
             _boundFile = new BoundFile(path);
             _files = new OpenJournalFiles(path);
+            _eraser = new JournalEraser(connection, path, options, _checkpointer, (int)_pageBytes);
             _syncer = WalSyncer.TakeOver(connection, path, options);
         }
         catch
@@ -120,6 +122,11 @@ internal sealed partial class SqliteStorage : IJournalStorage
             {
                 target.Marks = target.Marks.With(write);
             }
+
+            if (write is TruncateWrite { Erases: true })
+            {
+                _unerased.Add(target);
+            }
         }
 
         _touched.Add(target);
@@ -170,6 +177,7 @@ internal sealed partial class SqliteStorage : IJournalStorage
         _boundFile?.Dispose();
         _connection.Dispose();
         _files?.Dispose();
+        _eraser?.Dispose();
     }
 
     private static long ReadNumber(SqliteStatement query)

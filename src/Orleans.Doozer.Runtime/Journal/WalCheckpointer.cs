@@ -31,16 +31,33 @@ internal sealed class WalCheckpointer(SqliteConnection connection, string path, 
 
         // After a problem, retry soon even if little is written, because the disk may have recovered.
         var isDue = _pendingPages >= options.CheckpointPages || (_problem is not null && Environment.TickCount64 - _lastAttemptMs > RetryDelayMs);
-        if (options.CheckpointPages == 0 || !isDue)
+        if (options.CheckpointPages > 0 && isDue)
         {
-            return;
+            _ = TryCheckpoint();
         }
+    }
 
+    /// <summary>Copies the WAL to the database. Returns false if a reader or a disk problem has left a part of it.</summary>
+    public bool TryCheckpoint() => TryCheckpoint(raw.SQLITE_CHECKPOINT_PASSIVE);
+
+    /// <summary>Also cuts the WAL to zero bytes. It does not wait for readers, because votes would wait too.</summary>
+    public bool TryTruncate()
+    {
+        _ = raw.sqlite3_busy_timeout(connection.Handle!, 0);
+        var isTruncated = TryCheckpoint(raw.SQLITE_CHECKPOINT_TRUNCATE);
+        _ = raw.sqlite3_busy_timeout(connection.Handle!, JournalDatabase.BusyTimeoutMs);
+        return isTruncated;
+    }
+
+    private bool TryCheckpoint(int mode)
+    {
+        var database = connection.Handle!;
         _lastAttemptMs = Environment.TickCount64;
-        var result = raw.sqlite3_wal_checkpoint_v2(database, null, raw.SQLITE_CHECKPOINT_PASSIVE, out var length, out var copied);
+        var result = raw.sqlite3_wal_checkpoint_v2(database, null, mode, out var length, out var copied);
+        var isComplete = result == raw.SQLITE_OK && copied == length;
         if (result is raw.SQLITE_OK or raw.SQLITE_BUSY or raw.SQLITE_LOCKED)
         {
-            OnCheckpointed(result == raw.SQLITE_OK && copied == length, length);
+            OnCheckpointed(isComplete, length);
         }
         else
         {
@@ -48,6 +65,8 @@ internal sealed class WalCheckpointer(SqliteConnection connection, string path, 
             var error = new SqliteException(message, result & 0xFF, raw.sqlite3_extended_errcode(database));
             OnCheckpointFailed(JournalErrors.From(error, path), result & 0xFF);
         }
+
+        return isComplete;
     }
 
     /// <summary>Records a checkpoint. An open read transaction keeps the WAL from restarting, however much is copied.</summary>

@@ -1,4 +1,5 @@
 using Doozer.Cli.Tests.Support;
+using Orleans.Doozer;
 using Orleans.Doozer.Gateway.Tests.Support;
 
 namespace Doozer.Cli.Tests;
@@ -65,6 +66,15 @@ public sealed class PurgeTests : IAsyncLifetime
         Assert.Equal(
             revisions.OrderDescending().Select(revision => $"{revision}"),
             log.Output.TrimEnd().Split('\n').Select(line => line.Split(' ')[1]));
+    }
+
+    [Fact]
+    public async Task Purge_PathIsPersonalData_LeavesItInNoFile()
+    {
+        await RunAsync("versions purge /app/secret --force");
+
+        Assert.DoesNotContain(
+            Store.Current.Walk(Glob.Everything), file => (file.Path + file.Text).Contains("secret", StringComparison.Ordinal));
     }
 
     [Fact]

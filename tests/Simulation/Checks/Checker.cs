@@ -62,8 +62,15 @@ internal sealed class Checker
     public void RepairRequested(Revision revision)
     {
         Repairs++;
-        _kept.RepairedTo = Math.Max(_kept.RepairedTo, revision.Value);
+        AllowLossOfHistory(revision);
     }
+
+    /// <summary>Records a snapshot that need not precede the history.</summary>
+    public void AllowLossOfHistory(Revision revision) => _kept.ReplacedTo = Math.Max(_kept.ReplacedTo, revision.Value);
+
+    /// <summary>Determines whether a node's disk is erased up to the last decided purge.</summary>
+    public bool HasErased(SimNode node) =>
+        _slots[(int)node.ErasedTo.Value].Revision >= Current.Get(ControlPaths.PurgedVersions).Revision.Value;
 
     /// <summary>Returns the size of the decided batches after a slot.</summary>
     public long LogBytesAfter(Slot slot) => _slots.Skip((int)slot.Value + 1).Sum(decided => (long)decided.Batch.Length);

@@ -21,8 +21,8 @@ internal sealed class KeptHistory
         _oldest.Add(new(genesis + 1, Slot.Zero));
     }
 
-    /// <summary>Gets or sets the revision of the newest snapshot of a repair, whose earlier history may be lost.</summary>
-    public long RepairedTo { get; set; }
+    /// <summary>Gets or sets the revision of the newest snapshot of a repair or purge, which may lose history.</summary>
+    public long ReplacedTo { get; set; }
 
     private long Head => _genesis + _revisions.Count;
 
@@ -58,7 +58,7 @@ internal sealed class KeptHistory
         var (least, most) = (_oldest[(int)machine.Applied.Value], _oldest[^1]);
         var tooManySlots = _oldest.Count - most.Slot.Value + _options.WholeStateRevisions > _options.LogSlots;
         SimFailure.Require(
-            kept <= Math.Max(most.Revision, RepairedTo + 1) || tooManySlots, "history retention",
+            kept <= Math.Max(most.Revision, ReplacedTo + 1) || tooManySlots, "history retention",
             $"node {node.Index} compacted to revision {kept}, beyond {most.Revision}, after slot {machine.Applied}");
 
         // Until its first restart, a bootstrap node also has the genesis revisions.

@@ -25,6 +25,7 @@ internal sealed class Liveness(World world, Operator @operator, Expirer? expirer
 
         Await(boundUs, "the change of voters takes effect", IsVoterChangeInForce);
         Serve(boundUs, "after healing");
+        Await(boundUs, "every node has erased the purged values", () => Live().All(world.Checker.HasErased), "erasure");
         EndLeases(boundUs);
         if (world.Options.AutomaticVoters > 0)
         {
@@ -176,14 +177,14 @@ internal sealed class Liveness(World world, Operator @operator, Expirer? expirer
 
     private IEnumerable<SimNode> Live() => world.Nodes.Where(node => node.IsUp);
 
-    private void Await(long boundUs, string what, Func<bool> holds)
+    private void Await(long boundUs, string what, Func<bool> holds, string check = "liveness")
     {
         var end = world.Queue.NowUs + boundUs;
         while (!holds())
         {
             SimFailure.Require(
                 world.Queue.NowUs < end,
-                "liveness", $"timed out after {boundUs / 1_000_000} s waiting until {what}. {Describe()}");
+                check, $"timed out after {boundUs / 1_000_000} s waiting until {what}. {Describe()}");
             world.Queue.RunUntil(world.Queue.NowUs + StepUs);
         }
     }

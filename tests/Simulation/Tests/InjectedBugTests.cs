@@ -84,6 +84,7 @@ public class InjectedBugTests(ITestOutputHelper output)
     [InlineData(nameof(InjectedBug.LeaderReadPrecedesReportedSlots), "linearizable read", 100)]
     [InlineData(nameof(InjectedBug.MemoryNodeLooksDurable), "durable votes", 100)]
     [InlineData(nameof(InjectedBug.ZeroTimeoutHandsOver), "fixed votes", 150)]
+    [InlineData(nameof(InjectedBug.ErasureNotResumed), "erasure", 30)]
     public void Checkers_InjectedBug_CaughtWithinSeeds(string name, string check, int seeds, int firstSeed = 1)
     {
         var bug = Enum.Parse<InjectedBug>(name);

@@ -222,4 +222,7 @@ internal enum InjectedBug
 
     /// <summary>A voter timeout of 0 disables the replacement of voters, but not the handover.</summary>
     ZeroTimeoutHandsOver,
+
+    /// <summary>A node erases only after a snapshot of its own, and so not after a restart or a copied snapshot.</summary>
+    ErasureNotResumed,
 }

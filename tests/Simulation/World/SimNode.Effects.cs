@@ -52,6 +52,11 @@ internal sealed partial class SimNode : IReplicaEffects
         {
             replies.ForEach(ReplyWhenDurable);
         }
+
+        if (IsUp && writes.OfType<TruncateWrite>().LastOrDefault(write => write.Erases) is { } erasure)
+        {
+            Erase(erasure);
+        }
     }
 
     void IReplicaEffects.Complete(CommandCompletion completion)
@@ -88,6 +93,12 @@ internal sealed partial class SimNode : IReplicaEffects
             _world.Checker.RepairRequested(state.Revision);
         }
 
+        if (Replica?.Machine?.History.LastPurge.Value > 0)
+        {
+            _world.Checker.AllowLossOfHistory(state.Revision);
+        }
+
+        _lifeOfLastSnapshot = Life;
         RunLater(0, () => Transfers.Save(state, configurations));
     }
 

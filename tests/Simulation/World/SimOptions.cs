@@ -447,6 +447,8 @@ internal sealed partial record SimOptions
         SnapshotSlots = SnapshotSlots,
         SnapshotRevisions = SnapshotSlots,
         SnapshotBytes = SnapshotBytes,
+        ErasureIntervalMs = 3_000,
+        ErasureStaggerMs = 200,
         LogMemoryBytes = LogMemoryBytes,
         State = State with { Format = format },
         Voters = new()

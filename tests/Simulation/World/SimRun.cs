@@ -133,6 +133,11 @@ internal static class SimRun
         var faulty = world.Options.HasFaultyMember ? new FaultyMember(world, world.Fork()) : null;
         var bulk = world.Options.HasLimitedResources ? new BulkWriter(world, world.Fork()) : null;
         var expirer = world.HasExpiringFiles ? new Expirer(world, world.Fork()) : null;
+        if (world.HasPurges)
+        {
+            new Purger(world, world.Fork()).Start();
+        }
+
         world.Queue.RunUntil(world.Options.DurationUs);
         world.Trace.Add("heal", 0);
         nemesis.Heal();

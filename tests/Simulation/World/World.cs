@@ -40,6 +40,10 @@ internal sealed class World
     /// <summary>Gets whether a client writes expiring files.</summary>
     public bool HasExpiringFiles => Seed % 5 == 4 || InjectedBug == InjectedBug.DeadlinesKnownOnlyToLeader;
 
+    /// <summary>Gets whether a client purges. An operator's mistake would delete the file that records that.</summary>
+    public bool HasPurges =>
+        !Options.Mistakes && (InjectedBug == InjectedBug.ErasureNotResumed || (InjectedBug == InjectedBug.None && Seed % 3 == 2));
+
     /// <summary>Gets whether the nodes start from an <see cref="OldLog"/>, in a store whose members have recorded no format.</summary>
     public bool HasOldLog => Options.Upgrades && Seed % 2 == 0;
 
