@@ -48,11 +48,17 @@ internal static class InputText
 
         for (; length > 0; length = reader.ReadBlock(characters))
         {
+            if (reader.CurrentEncoding.CodePage != Utf8.CodePage)
+            {
+                // The encoding that the reader has detected has the default fallback.
+                characters.AsSpan(0, length).Replace('\ufffd', '\uffff');
+            }
+
             yield return block.AsMemory(0, encoder.GetBytes(characters.AsSpan(0, length), block, flush: false));
         }
     }
 
-    /// <summary>Requires that a part of the decoded input had no zero bytes and no invalid ones.</summary>
+    /// <summary>Requires that a part of the decoded input had no zero bytes, no invalid ones and no further BOM.</summary>
     /// <exception cref="CommandException">The bytes are not text. The message names the line.</exception>
     internal static void RequireText(ReadOnlySpan<byte> text, int firstLine)
     {
@@ -60,7 +66,17 @@ internal static class InputText
         if (valid.Length < text.Length)
         {
             int line = firstLine + valid.Count((byte)'\n');
-            throw new CommandException($"line {line}: the text is not valid UTF-8; save it as UTF-8; nothing was written");
+            throw new CommandException(
+                $"line {line}: the text is not valid UTF-8 or UTF-16; correct it, and save it as UTF-8; nothing was written");
+        }
+
+        int before = text.IndexOf("\n\ufeff"u8);
+        if (before >= 0 || text.StartsWith("\ufeff"u8))
+        {
+            int line = firstLine + text[..(before + 1)].Count((byte)'\n');
+            throw new CommandException(
+                $"line {line}: the line starts with an invisible byte order mark, as when files are concatenated; remove it; "
+                + "nothing was written");
         }
     }
 

@@ -151,7 +151,7 @@ internal sealed class EnvParser(TextReader reader, ImportFile file)
     {
         if (rest is [' ' or '\t', ..] && rest.TrimStart(Blanks) is ['#', not (' ' or '\t'), ..])
         {
-            file.Warn(line, name, "is empty, because ' #' starts a comment; if that text is the value, quote it");
+            file.Reject(line, name, "would be empty, because ' #' starts a comment; quote the value, or add a space after the #");
         }
 
         for (int index = 0; index < rest.Length; index++)
@@ -224,7 +224,7 @@ internal sealed class EnvParser(TextReader reader, ImportFile file)
         }
         else if (control is { IsInPath: true } suspect)
         {
-            file.Warn(suspect.Line, name, $@"looks like a path, but \{suspect.Letter} is read as an escape; use single quotes");
+            file.Reject(suspect.Line, name, $@"looks like a path, but \{suspect.Letter} is read as an escape; use single quotes");
         }
 
         return IsEndOfValue(rest[1..])
@@ -268,7 +268,7 @@ internal sealed class EnvParser(TextReader reader, ImportFile file)
         }
         else if (rest is [var next, ..] && (char.IsAsciiLetter(next) || next is '_' or '('))
         {
-            file.Warn(line, name, "contains a $, which is imported as text; only ${NAME} is expanded");
+            file.Reject(line, name, "contains a $, which only some tools expand; write ${NAME}, or single-quote the exact value");
         }
 
         return "$";

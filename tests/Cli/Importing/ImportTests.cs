@@ -50,7 +50,9 @@ public sealed class ImportTests : GatewayTest
     [InlineData(@"A='C:\data\' # comment", @"C:\data\")]
     [InlineData("A: http://x?y=1", "http://x?y=1")]
     [InlineData("HTTP_PROXY\nexport B # comment\nA=1", "1")]
-    [InlineData("B=x\nC=\nA=\"${B} ${C:-y} ${C-z}${D-w} \\${B} $B\"", "x y w ${B} $B")]
+    [InlineData("B=x\nC=\nA=\"${B} ${C:-y} ${C-z}${D-w} \\${B} \\$B\"", "x y w ${B} $B")]
+    [InlineData("A='Host=$HOST #1'", "Host=$HOST #1")]
+    [InlineData("A=5$ or $5", "5$ or $5")]
     [InlineData("B='${C}'\nA=${B}/1", "${C}/1")]
     [InlineData("A=1\nA=x=y", "x=y")]
     public async Task Import_EnvValue_FollowsItsQuotes(string text, string expected)
@@ -74,6 +76,10 @@ public sealed class ImportTests : GatewayTest
     [InlineData("hunter2", "neither JSON nor NAME=VALUE")]
     [InlineData("Db:\n  Password: hunter2", "line 2: an indented 'NAME: VALUE' looks like nested YAML")]
     [InlineData("A=hunter2$$", "line 1: 'A' contains $$")]
+    [InlineData("HOST=db\nA=Host=$hunter2", "line 2: 'A' contains a $")]
+    [InlineData("A=\"$(hunter2)\"", "line 1: 'A' contains a $")]
+    [InlineData("A= #hunter2", "line 1: 'A' would be empty")]
+    [InlineData("A=1\n\ufeffB=hunter2", "line 2: the line starts with an invisible byte order mark")]
     [InlineData("A=${PATH}", "not an earlier variable")]
     [InlineData("A=${hunter2", "has ${ without }")]
     [InlineData("[{\"key\": \"a//b\", \"value\": \"\"}]", "line 1: 'a//b' has an empty name")]
@@ -102,11 +108,27 @@ public sealed class ImportTests : GatewayTest
     [InlineData(@"Data Source=C:\new.db", true)]
     [InlineData(@"one\ntwo", false)]
     [InlineData(@"one\r\ntwo", false)]
-    public async Task Import_EscapeInDoubleQuotes_WarnsIfItLooksLikeAPath(string value, bool warns)
+    public async Task Import_EscapeInDoubleQuotes_IsRejectedIfItLooksLikeAPath(string value, bool isPath)
     {
         CommandResult result = await ImportAsync($"A=\"{value}\"");
 
-        Assert.Equal((0, warns), (result.ExitCode, result.Error.Contains("looks like a path", StringComparison.Ordinal)));
+        Assert.Equal(isPath ? 2 : 0, result.ExitCode);
+        Assert.Equal(isPath, result.Error.Contains("looks like a path", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("utf-16", new byte[] { 0x0a })]
+    [InlineData("utf-16BE", new byte[] { 0xd8, 0x00, 0x00, 0x0a })]
+    [InlineData("utf-32", new byte[] { 0x0a })]
+    public async Task Import_DamagedText_IsRejectedInEveryEncoding(string encoding, byte[] damage)
+    {
+        Encoding format = Encoding.GetEncoding(encoding);
+
+        CommandResult result = await new CommandRun().RunAsync(
+            ["-a", Uri, "import", "-"], [.. format.Preamble, .. format.GetBytes("A=1\nPassword=tea"), .. damage]);
+
+        Assert.Equal((2, 0), (result.ExitCode, Store.Current.Revision.Value - 6));
+        Assert.Contains("line 2: the text is not valid", result.Error, StringComparison.Ordinal);
     }
 
     [Theory]

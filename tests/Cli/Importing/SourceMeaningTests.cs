@@ -102,10 +102,6 @@ public sealed class SourceMeaningTests : GatewayTest
     }
 
     [Fact]
-    public async Task Import_CommentThatMayBeTheValue_Warns() =>
-        Assert.Contains("line 1: 'A' is empty", (await ImportAsync("A= #ff0000")).Error, StringComparison.Ordinal);
-
-    [Fact]
     public async Task Import_OnlyAParameterOrNoOverwrite_KeepsTheStoredFlag()
     {
         const string Filter = "/c/FeatureManagement/A/EnabledFor/0";
