@@ -61,6 +61,7 @@ public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
         {
             if (entry?.Appending is not null)
             {
+                OpenInBackground(entry, lease);
                 abandoned.Add(entry);
             }
 
@@ -117,7 +118,35 @@ public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
         var appending = doozer.Transaction().Append(Members, entry.Id, lease.Id).CommitAsync(lease.Lost);
         appending.Abandon();
         entry.Appending = appending;
+        entry.HasOpener = false;
         return (await appending.WaitAsync(cancellationToken).ConfigureAwait(false)).Revision;
+    }
+
+    /// <summary>
+    /// Opens the barrier if an abandoned entry has completed the group, which no waiter would notice. One check for each write is
+    /// enough, because each later arrival makes its own. The next call with the lease reports any lasting failure.
+    /// </summary>
+    private void OpenInBackground(Entry entry, IDoozerLease lease)
+    {
+        if (entry.HasOpener)
+        {
+            return;
+        }
+
+        entry.HasOpener = true;
+        var lost = lease.Lost;
+        doozer.WaitUntilAsync(Ready, CheckAsync, lost).Abandon();
+
+        // The surrounding wait only repeats the check during an outage.
+        async Task<bool> CheckAsync()
+        {
+            if (await FindAsync(entry, lost).ConfigureAwait(false) is { } place)
+            {
+                await TryPassAsync(place, lost).ConfigureAwait(false);
+            }
+
+            return true;
+        }
     }
 
     /// <summary>Deletes the entries that an outage has left in the store, so that this process does not count twice.</summary>
@@ -206,6 +235,9 @@ public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
 
         /// <summary>Gets or sets the latest write of that file, or null before the first.</summary>
         public Task? Appending { get; set; }
+
+        /// <summary>Gets or sets whether a background check of the group follows that write.</summary>
+        public bool HasOpener { get; set; }
     }
 
     /// <summary>The entries of one lease that no call awaits. It is thread-safe.</summary>

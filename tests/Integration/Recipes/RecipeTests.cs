@@ -85,8 +85,6 @@ public abstract class RecipeTests(SharedCluster shared) : IAsyncLifetime
         await using var lease = await _first.TakeLeaseAsync(TestCluster.LongLease);
         await using var other = await _second.TakeLeaseAsync(TestCluster.LongLease);
         var barrier = new DoubleBarrier(_first, _name, 2);
-
-        // Only an entering process opens the barrier, so the canceled entry must not be the last to arrive.
         var written = _second.WaitAsync(_name + "/member/*", (await _second.RevisionAsync()).Next);
         await EnterAndCancelAsync(lease, written);
         var passed = await barrier.EnterAsync(other).WaitAsync(TestTimes.Hang);
@@ -95,6 +93,24 @@ public abstract class RecipeTests(SharedCluster shared) : IAsyncLifetime
 
         await Task.WhenAll(barrier.LeaveAsync(passed), barrier.LeaveAsync(resumed)).WaitAsync(TestTimes.Hang);
         Assert.False((await _second.StatAsync(_name + "/member")).Exists);
+    }
+
+    [Fact]
+    public async Task DoubleBarrier_LastArrivalIsCanceled_StillOpens()
+    {
+        await using var lease = await _first.TakeLeaseAsync(TestCluster.LongLease);
+        await using var other = await _second.TakeLeaseAsync(TestCluster.LongLease);
+        var from = (await _second.RevisionAsync()).Next;
+        await EnterAndCancelAsync(lease, _second.WaitAsync(_name + "/member/*", from));
+        using var cancellation = new CancellationTokenSource();
+
+        Task last = new DoubleBarrier(_second, _name, 2).EnterAsync(other, cancellation.Token);
+        await cancellation.CancelAsync();
+        await last.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+
+        // Waiting processes watch only this file.
+        var opening = await _second.WaitAsync(_name + "/ready", from).WaitAsync(TestTimes.Hang);
+        Assert.Equal(2, await _second.WalkAsync(_name + "/member/*").CountAsync(entry => entry.Revision < opening.Revision));
     }
 
     [Fact]
