@@ -22,7 +22,8 @@ public static class DoozerHostingExtensions
     /// <remarks>
     /// A service that completes is not restarted while its process is the leader, but the next leader runs it again. Record its
     /// progress in a file if work must not be repeated. Like any hosted service, it can start before the services registered
-    /// after it have started.
+    /// after it have started. The host does not start if the class is registered with <c>AddHostedService</c> too, or if
+    /// another class has the same election.
     /// </remarks>
     /// <param name="services">The application's services.</param>
     /// <param name="election">The election's name: any text that is the same in all processes.</param>

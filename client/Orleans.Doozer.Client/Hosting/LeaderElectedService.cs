@@ -33,7 +33,7 @@ internal sealed partial class LeaderElectedService<
     ILogger<T> logger,
     IHostApplicationLifetime? application = null,
     TimeProvider? time = null)
-    : BackgroundService, IClusterWorker, IElectedService
+    : BackgroundService, IHostedLifecycleService, IClusterWorker, IElectedService
     where T : class, IHostedService
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
@@ -77,16 +77,35 @@ internal sealed partial class LeaderElectedService<
         return _failures.Describe() is { } failures ? $"the leader-elected service of '{election}' {failures}" : null;
     }
 
-    public override Task StartAsync(CancellationToken cancellationToken)
+    /// <summary>Rejects a wrong registration before the host starts any service, including one that must not run.</summary>
+    public Task StartingAsync(CancellationToken cancellationToken)
     {
         var first = services.GetServices<ElectedService>().First(service => service.Election == election).Type;
         if (first != typeof(T))
         {
-            LogNameIsTaken(election, first.Name, typeof(T).Name);
+            throw new InvalidOperationException(
+                $"AddLeaderElectedService: {first.Name} and {typeof(T).Name} are both elected as '{election}', so only one of "
+                + "them would ever run. Give each a unique name.");
         }
 
-        return EmptyContext.Run(() => base.StartAsync(cancellationToken));
+        if (services.GetServices<IHostedService>().Any(service => service.GetType() == typeof(T)))
+        {
+            throw new InvalidOperationException(
+                $"AddLeaderElectedService: {typeof(T).Name} would run in every process, not only in the one that leads "
+                + $"'{election}', because it is registered with AddHostedService too. Delete that line.");
+        }
+
+        return Task.CompletedTask;
     }
+
+    public override Task StartAsync(CancellationToken cancellationToken) =>
+        EmptyContext.Run(() => base.StartAsync(cancellationToken));
+
+    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public override async Task StopAsync(CancellationToken cancellationToken)
     {
@@ -102,7 +121,7 @@ internal sealed partial class LeaderElectedService<
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        CheckRegistration();
+        WarnOfEarlyStop();
 
         // A stopping application keeps its leadership until this service is stopped, but does not campaign again.
         using var shutdown = CancellationTokenSource.CreateLinkedTokenSource(
@@ -131,15 +150,9 @@ internal sealed partial class LeaderElectedService<
         }
     }
 
-    private void CheckRegistration()
+    private void WarnOfEarlyStop()
     {
-        var hosted = services.GetServices<IHostedService>().ToList();
-        if (hosted.Exists(service => service is T))
-        {
-            LogRunsAlways(election, typeof(T).Name);
-        }
-
-        if (ServiceOrder.FindOvertaken(hosted, this) is { } other)
+        if (ServiceOrder.FindOvertaken(services.GetServices<IHostedService>(), this) is { } other)
         {
             var type = (other as IElectedService)?.ServiceType ?? other.GetType();
             LogStopsEarly(typeof(T).Name, type.Name);
@@ -245,16 +258,6 @@ internal sealed partial class LeaderElectedService<
 
     [LoggerMessage(4, LogLevel.Warning, "Cannot campaign in the election '{Election}'; retrying: {Reason}")]
     private partial void LogCannotCampaign(string election, string reason);
-
-    [LoggerMessage(5, LogLevel.Error,
-        "{First} and {Second} are both elected as '{Election}', so only one of them ever runs in this process. Give each a "
-        + "unique name in AddLeaderElectedService.")]
-    private partial void LogNameIsTaken(string election, string first, string second);
-
-    [LoggerMessage(6, LogLevel.Error,
-        "{Service} runs in every process, not only in the one that leads '{Election}': it is registered with AddHostedService "
-        + "too. Delete that line.")]
-    private partial void LogRunsAlways(string election, string service);
 
     [LoggerMessage(7, LogLevel.Warning,
         "{Service} will be stopped before {Other} has stopped, so it can miss that service's last work. Both are registered "

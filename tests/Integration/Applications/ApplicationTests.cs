@@ -118,17 +118,24 @@ public abstract class ApplicationTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task LeaderElectedService_DuplicateName_IsReportedAtStartup()
+    public async Task LeaderElectedService_DuplicateName_FailsTheStart()
     {
-        using var log = new LogLines();
-        using var host = Start(services => services.AddSingleton(new Runs()).AddSingleton<ILoggerFactory>(log)
-            .AddLeaderElectedService<Job>(_name).AddLeaderElectedService<OtherJob>(_name));
+        using var host = Start(services => services.AddLeaderElectedService<Job>(_name).AddLeaderElectedService<OtherJob>(_name));
 
-        await host.StartAsync();
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync());
 
-        await log.UntilAsync(line => line.StartsWith("Job and OtherJob ", StringComparison.Ordinal)
-            && line.Contains($"elected as '{_name}'", StringComparison.Ordinal));
-        await host.StopAsync();
+        Assert.Contains($"Job and OtherJob are both elected as '{_name}'", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task LeaderElectedService_IsAlsoAHostedService_FailsTheStartBeforeItRuns()
+    {
+        using var host = Start(services => services.AddHostedService<OtherJob>().AddLeaderElectedService<OtherJob>(_name));
+
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync());
+
+        Assert.Contains("AddHostedService", error.Message, StringComparison.Ordinal);
+        Assert.Null(host.Services.GetServices<IHostedService>().OfType<OtherJob>().Single().ExecuteTask);
     }
 
     [Fact]
