@@ -8,7 +8,11 @@ namespace Orleans.Doozer.Runtime;
 /// <param name="Root">The mounted directory, as a path within its file system.</param>
 /// <param name="Place">The mount point, without a trailing slash.</param>
 /// <param name="Type">The type of the file system.</param>
-internal sealed record Mount(string Id, string Parent, string Root, string Place, string Type);
+internal sealed record Mount(string Id, string Parent, string Root, string Place, string Type)
+{
+    /// <summary>Gets whether this is the root file system of a container, whose type depends on the storage driver.</summary>
+    public bool IsContainerRoot { get; init; }
+}
 
 /// <summary>Reads Linux' mount tables. <see cref="DriveInfo"/> does not find a mount point whose path has a space.</summary>
 internal static partial class MountTable
@@ -31,6 +35,11 @@ internal static partial class MountTable
         while (visible is not null && above.Remove(visible) && above.Find(mount => mount.Parent == visible.Id) is { } next)
         {
             visible = next;
+        }
+
+        if (visible is { Place: "" } && mounts.Exists(IsFromContainerRuntime))
+        {
+            return visible with { IsContainerRoot = true };
         }
 
         return visible;
@@ -61,6 +70,10 @@ internal static partial class MountTable
             ? Resolve(Path.GetFullPath(target, above), links - 1)
             : place;
     }
+
+    // Docker, Podman and the kubelet mount these files into a container. /.dockerenv is no evidence: Kubernetes lacks it, and
+    // a virtual machine that was built from an image keeps it.
+    private static bool IsFromContainerRuntime(Mount mount) => mount.Place is "/etc/hosts" or "/run/.containerenv";
 
     private static string Unescape(string field) =>
         Escape().Replace(field, match => $"{(char)Convert.ToInt32(match.Value[1..], 8)}");

@@ -52,7 +52,8 @@ internal static class VolatileDirectory
         }
 
         // For an image's VOLUME instruction, containerd mounts a directory that it deletes with the container.
-        if (mount.Type is "overlay" or "overlayfs" or "fuse.fuse-overlayfs" or "fuse-overlayfs" or "aufs"
+        if (mount.IsContainerRoot
+            || mount.Type is "overlay" or "overlayfs" or "fuse.fuse-overlayfs" or "fuse-overlayfs" or "aufs"
             || mount.Root.Contains("/io.containerd.grpc.v1.cri/containers/", StringComparison.Ordinal))
         {
             return $"{loss} with its container, because it is on the container's own file system ({mount.Type}). "

@@ -32,6 +32,23 @@ public sealed class VolatileDirectoryTests
         Assert.Equal(isVolatile, IsVolatile(directory, Container + mounts));
 
     [Theory]
+    [InlineData("btrfs", "/etc/hosts", "/data", true)]
+    [InlineData("zfs", "/etc/hosts", "/data", true)]
+    [InlineData("ext4", "/run/.containerenv", "/data", true)]
+    [InlineData("btrfs", "/etc/hosts", "/volume/data", false)]
+    [InlineData("zfs", "/boot", "/data", false)]
+    public void Root_OfAnyType_IsVolatileOnlyInAContainer(string type, string mounted, string directory, bool isVolatile)
+    {
+        var mounts = $"""
+            20 1 0:50 / / rw - {type} source rw
+            21 20 8:1 /other {mounted} rw - ext4 /dev/sda1 rw
+            22 20 0:50 /volumes/shop /volume rw - {type} source rw
+            """;
+
+        Assert.Equal(isVolatile, IsVolatile(directory, mounts));
+    }
+
+    [Theory]
     [InlineData("")]
     [InlineData("not a table")]
     public void Mount_TableIsUnusable_IsUnknown(string table) => Assert.Null(MountTable.Find("/data", table));
