@@ -211,20 +211,13 @@ internal sealed class ApplicationSettings(
         yield return Path.ChangeExtension(file.FullName, $"{EnvironmentName}.json");
     }
 
-    private IConfigurationRoot ReadConfiguration(List<string> files)
+    // The files keep their own providers, so that an empty value or a null overrides an earlier file, as in the application.
+    private ConfigurationRoot ReadConfiguration(List<string> files)
     {
-        var sources = new ConfigurationBuilder();
-        foreach (var file in files)
-        {
-            Add(SiloConfiguration.ReadFile(Path.GetDirectoryName(file)!, Path.GetFileName(file)));
-        }
-
-        Add(variables);
-        return sources.Build();
-
-        // AddConfiguration would hide empty values, which the silo rejects.
-        void Add(IConfiguration source) =>
-            sources.AddInMemoryCollection(source.AsEnumerable().Where(entry => entry.Value is not null));
+        var sources = files.Select(file => SiloConfiguration.ReadFile(Path.GetDirectoryName(file)!, Path.GetFileName(file)));
+        var values = variables.AsEnumerable().Where(entry => entry.Value is not null);
+        var environment = new ConfigurationBuilder().AddInMemoryCollection(values).Build();
+        return new([.. sources.Append(environment).SelectMany(source => source.Providers)]);
     }
 
     private IdentitySettings ReadCredentials()

@@ -69,6 +69,20 @@ public sealed class ApplicationSettingsTests : IDisposable
         Assert.Equal((_root, "green"), (overridden.DataDirectory, overridden.ClusterName));
     }
 
+    [Fact]
+    public async Task Command_LaterFileSetsAKeyToNull_UnsetsIt()
+    {
+        var file = Path.Combine(_root, "appsettings.json");
+        File.WriteAllText(file, """{"Orleans":{"Doozer":{"Peers":"127.0.0.1:1,127.0.0.1:2","DataDirectory":"own"}}}""");
+        File.WriteAllText(Path.Combine(_root, "appsettings.Production.json"), """{"Orleans":{"Doozer":{"Peers":null}}}""");
+        _variables.Remove("Orleans__Doozer__Peers");
+
+        var settings = await ReadAsync("recover", "--settings", file);
+
+        Assert.Empty(settings.Embedded!.Peers);
+        Assert.Equal(Path.Combine(_root, "own"), settings.DataDirectory);
+    }
+
     [Theory]
     [InlineData("--silo 127.0.0.1:7 --silos 127.0.0.1:7", "127.0.0.1:7")]
     [InlineData("--external-membership", null)]
