@@ -1,4 +1,8 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
+using Orleans.Doozer.TestingHost;
+using Orleans.Reminders;
+using Orleans.TestingHost;
 
 namespace Orleans.Doozer.Integration.Tests.TestingHost;
 
@@ -68,5 +72,62 @@ public sealed class ScenarioTests : IsolatedStoreTest
 
         Assert.Equal(Noon.AddHours(14), Assert.Single(await Store.WaitForJobAsync("report")).Due);
         await application.StopAsync();
+    }
+}
+
+/// <summary>The recipe for fake clocks in docs/reference/testing.md.</summary>
+[Trait(Tier.Name, Tier.Ci)]
+public sealed class FakeClockTests
+{
+    [Fact]
+    public async Task Reminder_DueInHalfAnHour_FollowsTheFakeClock()
+    {
+        var clock = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        await using var cluster = await DoozerTestCluster.StartAsync(nodes: 1, options =>
+        {
+            options.StartTimeout = TestTimes.Hang;
+            options.ConfigureSilo = ConfigureSilo;
+        });
+        var order = cluster.ClusterClient.GetGrain<IUnpaidOrderGrain>("north");
+        var placed = clock.GetUtcNow();
+
+        await order.CancelAfterAsync(TimeSpan.FromMinutes(30));
+        await cluster.DefaultStore.UntilAsync(() =>
+        {
+            clock.Advance(TimeSpan.FromMinutes(1));
+            return order.IsCanceledAsync();
+        });
+
+        Assert.True(clock.GetUtcNow() - placed >= TimeSpan.FromMinutes(30));
+
+        void ConfigureSilo(ISiloBuilder silo)
+        {
+            silo.UseDoozerReminderService();
+            silo.Services.AddSingleton<TimeProvider>(clock).UseTimeProviderForBackgroundAreas(TimeProvider.System);
+            silo.Services.AddKeyedSingleton<TimeProvider>(ReminderTimeProviderNames.Reminders, clock);
+            silo.Configure<ReminderOptions>(reminders => reminders.ReminderLoadingWindow = TimeSpan.FromDays(1));
+        }
+    }
+}
+
+public interface IUnpaidOrderGrain : IGrainWithStringKey
+{
+    Task CancelAfterAsync(TimeSpan time);
+
+    Task<bool> IsCanceledAsync();
+}
+
+public sealed class UnpaidOrderGrain : Grain, IUnpaidOrderGrain, IRemindable
+{
+    private bool _isCanceled;
+
+    public Task CancelAfterAsync(TimeSpan time) => this.RegisterOrUpdateReminder("cancel", time, TimeSpan.FromDays(30));
+
+    public Task<bool> IsCanceledAsync() => Task.FromResult(_isCanceled);
+
+    public Task ReceiveReminder(string reminderName, TickStatus status)
+    {
+        _isCanceled = true;
+        return Task.CompletedTask;
     }
 }
