@@ -25,7 +25,8 @@ public static class DoozerClusteringExtensions
     /// <param name="silos">The register addresses of all silos except routing silos, optionally including this one.</param>
     /// <param name="directory">The directory for the silo's identity and votes. Null uses the data of <c>AddDoozer()</c> or,
     /// without that, memory: the silo then restarts as a new member, and the table is lost when all silos stop.</param>
-    /// <param name="secret">The shared secret that authenticates and encrypts all connections, or null for none.</param>
+    /// <param name="secret">The shared secret that authenticates and encrypts all connections, or null for none. With null, a
+    /// silo that calls <c>AddDoozer()</c> and has <c>DOOZER_SECRET</c> does not start.</param>
     public static ISiloBuilder UseDoozerClustering(
         this ISiloBuilder builder, string listen, IEnumerable<string> silos, string? directory = "doozer-register",
         string? secret = null)
@@ -57,7 +58,8 @@ public static class DoozerClusteringExtensions
             var options = services.GetRequiredService<IOptions<DoozerClusteringOptions>>().Value;
             return (options.Self, options.ClusterName);
         });
-        builder.Services.AddOptions<DoozerClusteringOptions>().PostConfigure<HostSettings>(ExplainCredentials);
+        builder.Services.AddOptions<DoozerClusteringOptions>()
+            .PostConfigure<HostSettings, IServiceProviderIsService>(CheckCredentials);
         return builder.AddTable(services => services.GetRequiredService<IOptions<DoozerClusteringOptions>>().Value.Table);
     }
 
@@ -81,16 +83,29 @@ public static class DoozerClusteringExtensions
     }
 
     // Adopting the environment's secret would split a cluster during its upgrade.
-    private static void ExplainCredentials(DoozerClusteringOptions options, HostSettings host)
+    private static void CheckCredentials(DoozerClusteringOptions options, HostSettings host, IServiceProviderIsService silo)
     {
         options.CredentialsRemedy ??= "give every silo the same Secret in its configuration section, or the same 'secret:' in "
             + "UseDoozerClustering, which, unlike UseEmbeddedDoozer, does not read DOOZER_SECRET";
-        var environment = IdentitySettings.FromEnvironment();
-        if (options.Identity is null && (environment.Secret ?? environment.SecretFile ?? environment.Certificate) is not null)
+        var environment = options.EnvironmentCredentials;
+        if (options.Identity is not null || (environment.Secret ?? environment.SecretFile ?? environment.Certificate) is null)
         {
-            host.Warn(nameof(options.Identity), "The environment has Doozer credentials, but they do not protect Orleans' ports "
-                + $"or the membership register. During a full stop, {options.CredentialsRemedy}.");
+            return;
         }
+
+        // A certificate without a CA admits every client anyway, and a silo without a store may be another cluster's client.
+        var restrictsClients = (environment.Secret ?? environment.SecretFile ?? environment.Authority) is not null;
+        if (restrictsClients && silo.IsService(typeof(INodeRecords)) && !options.AcceptsInsecure)
+        {
+            throw new OrleansConfigurationException(
+                "UseDoozerClustering: the silo cannot start, because its store would admit clients without authentication, "
+                + $"although DOOZER_SECRET or other credentials are set. During a full stop, {options.CredentialsRemedy}. If "
+                + "they belong to another cluster, move them to DoozerClientOptions.Identity. If all clients that can reach "
+                + "Orleans' ports are trusted, set DoozerEndpointOptions.Insecure.");
+        }
+
+        host.Warn(nameof(options.Identity), "The environment has Doozer credentials, but they do not protect Orleans' ports "
+            + $"or the membership register. During a full stop, {options.CredentialsRemedy}.");
     }
 
     private static void RestrictRoutingSilo(DoozerClusteringOptions options, IServiceProvider silo)

@@ -1,4 +1,5 @@
 using Orleans.Doozer.Clustering;
+using Orleans.Doozer.Security;
 
 namespace Orleans.Hosting;
 
@@ -27,4 +28,10 @@ public sealed class DoozerClusteringOptions : RegisterNodeOptions
 
     /// <summary>Gets the options for detecting silos that were killed.</summary>
     public DoozerTableOptions Table { get; } = new();
+
+    /// <summary>Gets or sets the credentials in the environment of the process, which the register never adopts.</summary>
+    internal IdentitySettings EnvironmentCredentials { get; set; } = IdentitySettings.FromEnvironment();
+
+    /// <summary>Gets or sets whether the operator has allowed ports without authentication beside protected ones.</summary>
+    internal bool AcceptsInsecure { get; set; }
 }

@@ -29,6 +29,8 @@ public static class DoozerServerExtensions
         services.TryAddSingleton<NodeIdentity.Opener>(silo => store => EmbeddedStartup.OpenDirectory(silo, store));
         StartupSignals.AddTo(services);
         NodeRun.AddTo(services);
+        services.AddOptions<DoozerClusteringOptions>().Configure<IOptions<DoozerEndpointOptions>>(
+            (clustering, endpoints) => clustering.AcceptsInsecure = endpoints.Value.Insecure);
 
         // These options yield the silo's name, which a logger may read. They cannot use EndpointOptions, which need a logger.
         services.AddOptions<DoozerOptions>().PostConfigure<IOptions<DoozerEndpointOptions>>((store, endpoints) =>

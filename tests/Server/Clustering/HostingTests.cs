@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Clustering.Tests;
 
@@ -73,6 +74,46 @@ public sealed class HostingTests
         }
 
         Assert.All((await cluster.Nodes[0].ReadAsync()).Rows.Values, row => Assert.Equal((int)SiloStatus.Dead, row.Status));
+    }
+
+    [Theory]
+    [InlineData("store", true)]
+    [InlineData("endpoints without a port", true)]
+    [InlineData("insecure endpoints", false)]
+    [InlineData("secret passed", false)]
+    [InlineData("no store", false)]
+    public async Task Silo_HasASecretInItsEnvironment_IsRefusedIfItsStoreStaysOpen(string situation, bool isRefused)
+    {
+        var ports = TestPorts.Take(3);
+        var secret = ClusterSecret.Create();
+        var builder = Builder();
+        builder.Services.Configure<DoozerClusteringOptions>(
+            options => options.EnvironmentCredentials = new() { Secret = secret });
+        builder.UseOrleans(silo =>
+        {
+            silo.ConfigureEndpoints(IPAddress.Loopback, ports[0], ports[1])
+                .UseDoozerClustering($"127.0.0.1:{ports[2]}", [], directory: null, situation == "secret passed" ? secret : null);
+            if (situation != "no store")
+            {
+                silo.AddDoozer(store => store.InMemory = true);
+            }
+
+            if (situation.Contains("endpoints", StringComparison.Ordinal))
+            {
+                silo.AddDoozerEndpoints(endpoints => endpoints.Insecure = situation == "insecure endpoints");
+            }
+        });
+        using var host = builder.Build();
+
+        if (isRefused)
+        {
+            var refusal = await Assert.ThrowsAsync<OrleansConfigurationException>(() => host.StartAsync());
+            Assert.Contains("DOOZER_SECRET", refusal.Message, StringComparison.Ordinal);
+            return;
+        }
+
+        // The register never adopts the variable, because TLS would separate the silo from its peers.
+        Assert.Equal(situation == "secret passed", host.Services.GetRequiredService<RegisterNode>().Identity is not null);
     }
 
     private static HostApplicationBuilder Builder()
