@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using Microsoft.Extensions.Options;
 using Orleans.Doozer;
 using Orleans.Doozer.Embedded;
 using Orleans.Providers;
@@ -27,7 +26,8 @@ public static class EmbeddedDoozerExtensions
     /// <param name="builder">The silo.</param>
     /// <param name="sectionName">The configuration section with the settings, which are read during this call. The startup
     /// fails if a setting for the store, the secret or encryption has changed since.</param>
-    /// <exception cref="OrleansConfigurationException">A setting is invalid, or the silo already has membership.</exception>
+    /// <exception cref="OrleansConfigurationException">A key is unknown or malformed, or the silo already has membership.
+    /// Settings that are missing or do not fit the machine fail only the startup, so a tool can build the host.</exception>
     public static ISiloBuilder UseEmbeddedDoozer(this ISiloBuilder builder, string sectionName = "Orleans:Doozer")
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -44,24 +44,11 @@ public static class EmbeddedDoozerExtensions
 
         builder.Services.AddDoozerClient();
         AddMissingProviders(builder);
-        AddStorageDefaults(builder.Services, EmbeddedNode.ReadStateEncoding(builder, sectionName));
         return builder;
     }
 
     private static SettingsHealthCheck CheckSettings(IServiceProvider silo) =>
         new(DoozerConfigurationProvider.FindAll(silo.GetService<IConfiguration>()));
-
-    internal static void AddStorageDefaults(IServiceCollection services, (bool? Compress, bool Encrypt) encoding)
-    {
-        var defaults = new ConfigureNamedOptions<DoozerGrainStorageOptions>(name: null, options =>
-        {
-            options.Encrypt = encoding.Encrypt;
-            options.Compress = encoding.Compress;
-        });
-
-        // A storage's own options must win, even if it was added earlier.
-        services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<DoozerGrainStorageOptions>>(defaults));
-    }
 
     private static void AddMissingProviders(ISiloBuilder builder)
     {

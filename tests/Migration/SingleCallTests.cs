@@ -79,6 +79,22 @@ public sealed class SingleCallTests(RedisFixture servers) : RedisTest(servers)
     }
 
     [Fact]
+    public async Task Pass_ApplicationSetsEncryptState_WritesAsItsSilosWill()
+    {
+        await FillRedisAsync("ann");
+        var keys = EncryptionKeys.Parse(EncryptionKeys.Generate());
+        var app = Move(Redis.With(silo => silo.Services.ConfigureAll<DoozerGrainStorageOptions>(
+            storage => storage.EncryptionKeys = keys)));
+        app.Settings["Orleans:Doozer:EncryptState"] = "true";
+
+        await app.SucceedsAsync("in finish", "encryption is on");
+
+        await app.RunOnDoozerAsync(async shop => await shop.Cart("bob").SetAsync(await shop.Cart("ann").GetAsync()));
+        Assert.StartsWith("doozer:jwe:", await ReadDoozerAsync("ann"), StringComparison.Ordinal);
+        Assert.StartsWith("doozer:jwe:", await ReadDoozerAsync("bob"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Silo_OnlyRemindersMove_ServesThemOnlyAfterTheCopy()
     {
         await Redis.RunAsync(shop => shop.Listener("first").StartAsync());

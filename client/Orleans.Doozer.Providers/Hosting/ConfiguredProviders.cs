@@ -39,9 +39,12 @@ internal sealed class MembershipProvider : IProviderBuilder<ISiloBuilder>
 /// <summary>Configures reminders for <c>Orleans:Reminders:ProviderType=Doozer</c>.</summary>
 internal sealed class ReminderProvider : IProviderBuilder<ISiloBuilder>
 {
+    private const string Store = nameof(DoozerReminderOptions.Store);
+
     public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection)
     {
-        if (ReadCluster(builder, configurationSection) is { } cluster)
+        var section = ProviderSection.Open(configurationSection, Store);
+        if (section.ReadCluster(builder.Configuration) is { } cluster)
         {
             builder.UseDoozerReminderService(cluster);
         }
@@ -50,41 +53,25 @@ internal sealed class ReminderProvider : IProviderBuilder<ISiloBuilder>
             builder.UseDoozerReminderService();
         }
 
-        if (configurationSection[nameof(DoozerReminderOptions.Store)] is { Length: > 0 } store)
+        if (section.ReadName(Store) is { } store)
         {
             builder.Configure<DoozerReminderOptions>(options => options.Store = store);
         }
-    }
-
-    /// <summary>Reads the cluster's URI from a named connection string, or else from <c>ConnectionString</c>.</summary>
-    /// <returns>Null if the section has no such setting, which selects the application's own client.</returns>
-    public static string? ReadCluster(ISiloBuilder builder, IConfigurationSection configurationSection)
-    {
-        var section = new ClusteringSection(configurationSection);
-        var uri = section.ReadConnectionString(builder.Configuration) ?? configurationSection["ConnectionString"];
-        if (!string.IsNullOrEmpty(uri))
-        {
-            return uri;
-        }
-
-        // An empty setting is usually an unset variable of a deployment, which must not send the data to another cluster.
-        if ((uri ?? configurationSection["ConnectionName"] ?? configurationSection["ServiceKey"]) is not null)
-        {
-            throw section.CreateError(
-                "no cluster is configured. Set ConnectionName to the name of its connection string, or ConnectionString to a URI "
-                    + "such as doozer:?ca=host:8046. For an embedded store, remove the empty setting.");
-        }
-
-        return null;
     }
 }
 
 /// <summary>Configures grain storage for <c>Orleans:GrainStorage:NAME:ProviderType=Doozer</c>.</summary>
 internal sealed class GrainStorageProvider : IProviderBuilder<ISiloBuilder>
 {
+    private const string Store = nameof(DoozerGrainStorageOptions.Store);
+    private const string Compress = nameof(DoozerGrainStorageOptions.Compress);
+    private const string Encrypt = nameof(DoozerGrainStorageOptions.Encrypt);
+    private const string SerializerKey = "SerializerKey";
+
     public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection)
     {
-        if (ReminderProvider.ReadCluster(builder, configurationSection) is { } cluster)
+        var section = ProviderSection.Open(configurationSection, Store, Compress, Encrypt, SerializerKey);
+        if (section.ReadCluster(builder.Configuration) is { } cluster)
         {
             builder.AddDoozerGrainStorage(name!, cluster);
         }
@@ -93,42 +80,26 @@ internal sealed class GrainStorageProvider : IProviderBuilder<ISiloBuilder>
             builder.AddDoozerGrainStorage(name!);
         }
 
-        if (configurationSection[nameof(DoozerGrainStorageOptions.Store)] is { Length: > 0 } store)
+        var storage = builder.Services.AddOptions<DoozerGrainStorageOptions>(name);
+        if (section.ReadName(Store) is { } store)
         {
-            builder.Services.Configure<DoozerGrainStorageOptions>(name, options => options.Store = store);
+            storage.Configure(options => options.Store = store);
         }
 
-        if (ReadFlag(configurationSection, nameof(DoozerGrainStorageOptions.Compress)) is { } compress)
+        if (section.ReadFlag(Compress) is { } compress)
         {
-            builder.Services.Configure<DoozerGrainStorageOptions>(name, options => options.Compress = compress);
+            storage.Configure(options => options.Compress = compress);
         }
 
-        if (ReadFlag(configurationSection, nameof(DoozerGrainStorageOptions.Encrypt)) is { } encrypt)
+        if (section.ReadFlag(Encrypt) is { } encrypt)
         {
-            builder.Services.Configure<DoozerGrainStorageOptions>(name, options => options.Encrypt = encrypt);
+            storage.Configure(options => options.Encrypt = encrypt);
         }
 
-        if (configurationSection["SerializerKey"] is { Length: > 0 } key)
+        if (section.ReadName(SerializerKey) is { } key)
         {
-            builder.Services.AddOptions<DoozerGrainStorageOptions>(name)
-                .Configure<IServiceProvider>((options, services) =>
-                    options.GrainStorageSerializer = services.GetRequiredKeyedService<IGrainStorageSerializer>(key));
+            storage.Configure<IServiceProvider>((options, services) =>
+                options.GrainStorageSerializer = services.GetRequiredKeyedService<IGrainStorageSerializer>(key));
         }
-    }
-
-    // An empty setting is an error too, because a deployment's unset variable must not turn the encryption off.
-    private static bool? ReadFlag(IConfigurationSection section, string key)
-    {
-        if (section[key] is not { } text)
-        {
-            return null;
-        }
-
-        if (!bool.TryParse(SettingText.Unquote(text), out var value))
-        {
-            throw new OrleansConfigurationException($"{section.Path}:{key} is invalid. Write true or false.");
-        }
-
-        return value;
     }
 }

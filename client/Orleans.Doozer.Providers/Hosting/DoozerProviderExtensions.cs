@@ -118,9 +118,24 @@ public static class DoozerProviderExtensions
         return builder;
     }
 
+    private static void AddSiloDefaults(ISiloBuilder builder, string name)
+    {
+        StateEncoding.AddTo(builder.Services, builder.Configuration);
+
+        // A storage's own options must win, even if they were configured earlier.
+        builder.Services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<DoozerGrainStorageOptions>>(provider =>
+            new ConfigureNamedOptions<DoozerGrainStorageOptions>(name, options =>
+            {
+                var silo = provider.GetRequiredService<StateEncoding>();
+                options.Compress = silo.Compress;
+                options.Encrypt = silo.Encrypt ?? options.Encrypt;
+            })));
+    }
+
     private static ISiloBuilder AddStorage(
         ISiloBuilder builder, string name, ProviderCluster cluster, Action<DoozerGrainStorageOptions>? configure)
     {
+        AddSiloDefaults(builder, name);
         builder.Services.Configure(name, configure ?? (_ => { }));
         builder.Services.TryAddEnumerable(ServiceDescriptor.Singleton<
             IPostConfigureOptions<DoozerGrainStorageOptions>,

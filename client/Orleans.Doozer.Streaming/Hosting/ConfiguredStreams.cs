@@ -12,15 +12,35 @@ namespace Orleans.Doozer.Streaming;
 /// </summary>
 internal sealed class ConfiguredStreams : IProviderBuilder<ISiloBuilder>, IProviderBuilder<IClientBuilder>
 {
+    private const string Store = nameof(DoozerStreamOptions.Store);
+    private const string MaxAttempts = nameof(DoozerStreamOptions.MaxAttempts);
+    private const string Encrypt = nameof(DoozerStreamOptions.Encrypt);
+
     public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection)
     {
-        var section = new StreamSection(configurationSection, builder.Configuration);
-        StreamRegistration.AddTo(builder, name!, section.Cluster, section.Apply);
+        var section = Open(configurationSection);
+        StreamRegistration.AddTo(builder, name!, section.ReadCluster(builder.Configuration), ReadOptions(section));
     }
 
     public void Configure(IClientBuilder builder, string? name, IConfigurationSection configurationSection)
     {
-        var section = new StreamSection(configurationSection, builder.Configuration);
-        StreamRegistration.AddTo(builder, name!, section.Cluster, section.Apply);
+        var section = Open(configurationSection);
+        StreamRegistration.AddTo(builder, name!, section.ReadCluster(builder.Configuration), ReadOptions(section));
+    }
+
+    private static ProviderSection Open(IConfigurationSection section) =>
+        ProviderSection.Open(section, Store, MaxAttempts, Encrypt);
+
+    private static Action<DoozerStreamOptions> ReadOptions(ProviderSection section)
+    {
+        var store = section.ReadName(Store);
+        var maxAttempts = section.ReadNumber(MaxAttempts);
+        var encrypt = section.ReadFlag(Encrypt);
+        return options =>
+        {
+            options.Store = store ?? options.Store;
+            options.MaxAttempts = maxAttempts ?? options.MaxAttempts;
+            options.Encrypt = encrypt ?? options.Encrypt;
+        };
     }
 }

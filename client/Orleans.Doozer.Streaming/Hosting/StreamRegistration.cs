@@ -16,6 +16,8 @@ internal sealed record StreamRegistration(string Name)
         ArgumentNullException.ThrowIfNull(builder);
         AddServices(builder.Services, name, cluster, configure);
         AddSiloServices(builder.Services, name);
+        StateEncoding.AddTo(builder.Services, builder.Configuration);
+        builder.Services.AddOptions<DoozerStreamOptions>(name).PostConfigure<IServiceProvider>(ApplyEncryptState);
         return builder.AddPersistentStreams(name, CreateAdapter, static _ => { });
     }
 
@@ -33,6 +35,15 @@ internal sealed record StreamRegistration(string Name)
         [.. services.GetServices<StreamRegistration>().Select(each => services.GetRequiredKeyedService<StreamStore>(each.Name))];
 
     private static StreamAdapter CreateAdapter(IServiceProvider services, string name) => new(services, name);
+
+    // Events follow a storage that encrypts, even if the silo's default is not to.
+    private static void ApplyEncryptState(DoozerStreamOptions options, IServiceProvider silo)
+    {
+        if (!silo.GetServices<StorageEncryption>().Any(static storage => storage is { IsOn: true }))
+        {
+            options.Encrypt ??= silo.GetRequiredService<StateEncoding>().Encrypt;
+        }
+    }
 
     private static void AddSiloServices(IServiceCollection services, string name)
     {

@@ -9,29 +9,32 @@ namespace Orleans.Doozer.Hosting;
 /// <summary>The keys of the configuration section <c>Orleans:Clustering</c> with <c>ProviderType</c> <c>Doozer</c>.</summary>
 internal sealed class ClusteringSection(IConfigurationSection section)
 {
+    private readonly ProviderSection _reader = ProviderSection.Open(
+        section, "Listen", "Advertise", "Attach", "Data", "InMemory", "Secret", "SecretFile", "ClusterName", "Acceptors");
+
     /// <summary>Gets the directory for the node's identity and votes, or null if <c>InMemory</c> is set.</summary>
-    public string? Data => (section["Data"], IsInMemory) switch
+    public string? Data => (_reader.ReadVerbatim("Data"), _reader.ReadFlag("InMemory")) switch
     {
         ({ Length: > 0 }, true) => throw CreateError("Data and InMemory are mutually exclusive: set only one."),
-        ({ Length: > 0 } data, false) => SettingText.ChooseDirectory(SettingText.Unquote(data), data, Directory.Exists),
+        ({ Length: > 0 } data, _) => SettingText.ChooseDirectory(SettingText.Unquote(data), data, Directory.Exists),
         (_, true) => null,
         _ => throw CreateError(
             "Data is not set: name the directory in which the silo keeps its identity and its votes, or set InMemory to true."),
     };
 
-    public string? ClusterName => section["ClusterName"];
+    public string? ClusterName => _reader.ReadVerbatim("ClusterName");
 
-    public string? Advertise => Read("Advertise");
+    public string? Advertise => _reader.Read("Advertise");
 
-    public int? Acceptors => Read("Acceptors") is not { } text ? null
-        : int.TryParse(text, out var number) ? number : throw CreateError($"Acceptors '{text}' is not a number.");
+    public int? Acceptors => _reader.ReadNumber("Acceptors");
 
     /// <summary>Reads the credentials from <c>Secret</c> or <c>SecretFile</c>. Returns null if neither is set.</summary>
     public ClusterIdentity? ReadIdentity()
     {
         try
         {
-            return new IdentitySettings { Secret = section["Secret"], SecretFile = Read("SecretFile") }.Open();
+            var secret = _reader.ReadVerbatim("Secret");
+            return new IdentitySettings { Secret = secret, SecretFile = _reader.Read("SecretFile") }.Open();
         }
         catch (FormatException exception)
         {
@@ -39,13 +42,10 @@ internal sealed class ClusteringSection(IConfigurationSection section)
         }
     }
 
-    private bool IsInMemory => Read("InMemory") is { } text
-        && (bool.TryParse(text, out var value) ? value : throw CreateError($"InMemory '{text}' is neither true nor false."));
-
     /// <summary>Reads the listen endpoint of this silo's register node.</summary>
     public IPEndPoint ReadListen()
     {
-        var text = Read("Listen") ?? throw CreateError(
+        var text = _reader.Read("Listen") ?? throw CreateError(
             "Listen is not set: the membership register needs an address of its own, for example 10.0.0.1:23046.");
         if (!RegisterAddress.TryParse(text, out var host, out var port))
         {
@@ -76,7 +76,7 @@ internal sealed class ClusteringSection(IConfigurationSection section)
             throw CreateError($"Attach '{DoozerUri.WithoutQuery(address)}' is not an address: write host:port.");
         }
 
-        if (Read("ConnectionString") is { } uri)
+        if (_reader.Read(ProviderSection.ConnectionString) is { } uri)
         {
             try
             {
@@ -95,18 +95,7 @@ internal sealed class ClusteringSection(IConfigurationSection section)
     /// Reads the connection string of a doozerd cluster, named by <c>ServiceKey</c> (which Aspire sets) or <c>ConnectionName</c>.
     /// Returns null if neither is set.
     /// </summary>
-    public string? ReadConnectionString(IConfiguration configuration)
-    {
-        var name = section["ServiceKey"] is { Length: > 0 } key ? key : section["ConnectionName"];
-        return string.IsNullOrEmpty(name) ? null
-            : configuration.GetConnectionString(name) is { Length: > 0 } uri ? uri
-            : throw CreateError(
-                $"there is no connection string '{DoozerUri.WithoutQuery(name)}': "
-                + $"set ConnectionStrings:{DoozerUri.WithoutQuery(name)} to some nodes of the cluster, "
-                + "as doozer:?ca=host:8046.");
-    }
+    public string? ReadConnectionString(IConfiguration configuration) => _reader.ReadNamedCluster(configuration);
 
-    public Orleans.Runtime.OrleansConfigurationException CreateError(string message) => new($"{section.Path}: {message}");
-
-    private string? Read(string key) => section[key] is { } text ? SettingText.Unquote(text) : null;
+    public Orleans.Runtime.OrleansConfigurationException CreateError(string message) => _reader.CreateError(message);
 }

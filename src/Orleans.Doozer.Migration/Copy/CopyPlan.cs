@@ -4,7 +4,6 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
-using Orleans.Doozer.Embedded;
 using Orleans.Storage;
 
 namespace Orleans.Doozer.Migration;
@@ -110,13 +109,8 @@ internal sealed class CopyPlan : IAsyncDisposable
             return new(Ids.ClusterId, AddDoozer);
         }
 
-        var encoding = EmbeddedNode.ReadStateEncoding(_application, ProviderSwitch.Section);
         var clusterId = _application.Configuration["Orleans:ClusterId"] ?? new DoozerOptions().ClusterName;
-        return CopySide.Embedded(_application.RequireUri(), clusterId, silo =>
-        {
-            AddDoozer(silo);
-            EmbeddedDoozerExtensions.AddStorageDefaults(silo.Services, encoding);
-        });
+        return CopySide.Embedded(_application.RequireUri(), clusterId, AddDoozer);
     }
 
     // The application's registrations may also set the options of Doozer's client, storages and reminders.
@@ -124,6 +118,7 @@ internal sealed class CopyPlan : IAsyncDisposable
     {
         var uri = _application.RequireUri();
         AddApplication(silo);
+        StateEncoding.AddTo(silo.Services, _application.Configuration);
         silo.UseDoozer(uri).AddDoozerGrainStorageAsDefault(uri).Services.AddDoozerClient(uri);
         foreach (var name in Moved)
         {

@@ -11,14 +11,6 @@ namespace Orleans.Doozer.Embedded;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class EmbeddedNode
 {
-    /// <summary>Reads the settings for the silo's grain storages.</summary>
-    public static (bool? Compress, bool Encrypt) ReadStateEncoding(ISiloBuilder builder, string sectionName)
-    {
-        ArgumentNullException.ThrowIfNull(builder);
-        var settings = new SiloSection(builder.Configuration, sectionName);
-        return (settings.CompressState, settings.EncryptState);
-    }
-
     /// <summary>Adds membership and, on a storage silo, the store with its ports and health checks.</summary>
     /// <returns>Whether the silo is a storage silo.</returns>
     /// <exception cref="OrleansConfigurationException">A setting is invalid, or the silo already has membership.</exception>
@@ -38,12 +30,12 @@ public static class EmbeddedNode
             machine = machine with { DeployedEnvironment = host?.EnvironmentName ?? Environments.Production };
         }
 
-        var plan = SiloPlan.Create(settings, machine);
+        var plan = SiloPlan.CreateOrDefer(settings, machine);
         plan = plan with { ReplacesDamaged = settings.ReplaceDamaged };
         AddMembership(builder, settings, plan);
         FilteredSiloLifecycle.AddTo(builder.Services);
         StartupSignals.AddTo(builder.Services);
-        builder.Services.AddSingleton(plan);
+        builder.Services.AddSingleton(plan).AddSingleton(StateEncoding.Read(builder.Configuration.GetSection(sectionName)));
         StartupCheck.AddTo(builder.Services, settings, plan, machine.Variables);
         if (plan.DataDirectory is not null)
         {

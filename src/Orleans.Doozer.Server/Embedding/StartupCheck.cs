@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -8,8 +9,8 @@ using Orleans.Doozer.Clustering;
 namespace Orleans.Doozer.Embedded;
 
 /// <summary>
-/// Keeps a silo from running without a store, credential or encryption that the application chose, because a setting arrived
-/// after the call or is doubtful.
+/// Keeps a silo from running without a store, credential or encryption that the application chose, because a setting is
+/// missing, arrived after the call or is doubtful.
 /// </summary>
 internal sealed partial class StartupCheck(SiloSection settings, SiloPlan plan, IConfiguration variables)
 {
@@ -54,6 +55,11 @@ internal sealed partial class StartupCheck(SiloSection settings, SiloPlan plan, 
         if (!_isValidated && FindChangedKeys().FirstOrDefault(key => !SiloSection.IsTuning(key)) is { } late)
         {
             throw new OrleansConfigurationException($"UseEmbeddedDoozer: {settings.PathOf(late)} {LateRemedy}");
+        }
+
+        if (plan.Refusal is { } refusal)
+        {
+            ExceptionDispatchInfo.Throw(refusal);
         }
 
         CheckDoubts();

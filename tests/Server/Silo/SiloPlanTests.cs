@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.Extensions.Configuration;
 using Orleans.Doozer.Embedded;
 using Orleans.Doozer.Security;
+using Orleans.Doozer.Server;
 
 namespace Doozer.Silo.Tests;
 
@@ -266,6 +267,27 @@ public sealed class SiloPlanTests
 
         Assert.Equal(variables == "" || !OperatingSystem.IsWindows(), error is OrleansConfigurationException);
     }
+
+    [Theory]
+    [InlineData("doozer_secret=a", "DOOZER_SECRET_FILE", true)]
+    [InlineData("doozer_encryption_key=a", "DOOZER_ENCRYPTION_KEY_FILE", true)]
+    [InlineData("doozer_tlskey=a", "DOOZER_TLSKEY", true)]
+    [InlineData("doozer_secret=b", "DOOZER_SECRET_FILE", false)]
+    [InlineData("doozer_secret=a", "DOOZER_ENCRYPTION_KEY_FILE", false)]
+    public void CredentialFile_IsAlsoConfiguration_PermitsAStartOnlyIfItIsInEffect(string key, string variable, bool starts)
+    {
+        using var scratch = new ScratchDirectory();
+        File.WriteAllText(scratch.Below("file"), "a\n");
+        var variables = new ConfigurationBuilder().AddInMemoryCollection([new(variable, scratch.Below("file"))]).Build();
+
+        var error = Record.Exception(() => DoubtfulSettings.RequireNoFatal(new(Configure(key), "Orleans:Doozer"), variables));
+
+        Assert.Equal(starts ? null : typeof(OrleansConfigurationException), error?.GetType());
+    }
+
+    [Fact]
+    public void Keys_OfAnEmbeddedSilo_AreThoseThatOtherSilosAccept() =>
+        Assert.Equal(Setting.OfSilo.Select(SiloSection.KeyOf).Order(), Orleans.Doozer.StateEncoding.Keys.Order());
 
     [Fact]
     public void Credentials_OfTheEnvironment_YieldToTheSettingAndOmitAToken()

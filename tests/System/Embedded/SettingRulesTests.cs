@@ -36,6 +36,7 @@ public sealed class SettingRulesTests : IDisposable
         ["quoted items"] = new(Topic.Peers, $"'{A}', '{B}'", Both),
         ["array"] = new(Topic.Peers, $"{A}|{B}", Both),
         ["URI as a list"] = new(Topic.Peers, $"doozer:?ca={A}", Rejected),
+        ["misspelled key"] = new(Topic.Peers, Both, Rejected) { Rename = name => name[..^1] },
         ["quoted address"] = new(Topic.Address, $" \"{A}\"", A),
         ["default port"] = new(Topic.Address, "127.0.0.1", "127.0.0.1:8046"),
         ["IPv6"] = new(Topic.Address, "::1", "[::1]:8046"),
@@ -56,9 +57,8 @@ public sealed class SettingRulesTests : IDisposable
         ["port too high"] = new(Topic.Address, "127.0.0.1:45536", Rejected) { Individual = "127.0.0.1:45536" },
         ["peer without a port"] = new(Topic.Peers, $"127.0.0.2,{A}", $"127.0.0.2:8046 {A}") { Individual = Rejected },
 
-        // Orleans:Clustering is Orleans' section, so its keys follow Orleans' rule that unknown ones are ignored.
-        ["punctuation in a name"] = new(Topic.Peers, Both, Both) { Rename = name => name + "_", Individual = "" },
-        ["misspelled key"] = new(Topic.Peers, Both, Rejected) { Rename = name => name[..^1], Individual = "" },
+        // Orleans:Clustering is Orleans' section, so punctuation matters there, and keys outside it are not examined.
+        ["punctuation in a name"] = new(Topic.Peers, Both, Both) { Rename = name => name + "_", Individual = Rejected },
         ["wrong separator"] = new(Topic.Peers, Both, Rejected)
         {
             Rename = name => name.Replace('_', '.').Replace(':', '.'),

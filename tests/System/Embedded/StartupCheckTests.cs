@@ -1,3 +1,6 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Hosting;
+
 namespace Orleans.Doozer.SystemTests.Embedded;
 
 /// <summary>Tests which settings keep a silo from starting, and which only cause a warning.</summary>
@@ -46,6 +49,23 @@ public sealed class StartupCheckTests : IDisposable
         await silo.StartAsync();
 
         Assert.True(silo.HasWarned("name all storage silos in Orleans:Doozer:Peers"));
+    }
+
+    [Theory]
+    [InlineData("", "Orleans__Doozer__DataDirectory")]
+    [InlineData("Address=192.0.2.1 DataDirectory=data", "Orleans:Doozer:Secret")]
+    [InlineData("Peers=127.0.0.1", "Orleans:Doozer:DataDirectory")]
+    public async Task Host_LacksTheSettingsOfItsDeployment_IsBuiltButDoesNotStart(string settings, string missing)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new() { ContentRootPath = _root });
+        builder.Configuration.AddCommandLine([.. settings.Split(' ').Select(setting => $"Orleans:Doozer:{setting}")]);
+        using var host = builder.UseOrleans(silo => silo.UseEmbeddedDoozer()).Build();
+
+        var error = await Assert.ThrowsAsync<OrleansConfigurationException>(() => host.StartAsync());
+
+        Assert.Contains(missing, error.Message, StringComparison.Ordinal);
+        Assert.Empty(Directory.GetFileSystemEntries(_root));
+        Assert.False(Directory.Exists("doozer-data"));
     }
 
     private HostedSilo Create(params int[] peers) => new(_port, Path.Combine(_root, "data"), peers);

@@ -24,6 +24,12 @@ internal static class DoubtfulSettings
         ("Password", Setting.Secret.Variable),
     ];
 
+    private static readonly string[] FileVariables =
+    [
+        Setting.SecretFile.Variable, Setting.TlsCa.Variable, Setting.TlsCertificate.Variable, Setting.TlsKey.Variable,
+        "DOOZER_ENCRYPTION_KEY_FILE",
+    ];
+
     /// <summary>Examines the silo's configuration, and the environment variables of its process.</summary>
     public static IEnumerable<Doubt> Find(SiloSection settings, IConfiguration variables)
     {
@@ -93,12 +99,15 @@ internal static class DoubtfulSettings
         var isInDefaultSection = path.StartsWith("Orleans:Doozer:", StringComparison.OrdinalIgnoreCase);
         if (!isInDefaultSection && SimilarNames.FindAfterOwnPrefix(path, ProcessVariables, name => name.Key) is (_, { } variable))
         {
-            // The application may have copied a secret into the section.
-            var isInEffect = FindStray().Value is { } value
-                && (value == FindVariable(variables, variable) || value == settings.Reader.Find(Setting.Secret)?.Value);
-            return isInEffect
-                ? null
-                : new($"{path} is not read. Move its value to the environment variable {variable}, or remove it", IsFatal: true);
+            if (FindStray().Value is { } value && IsInEffect(value, variable, settings, variables))
+            {
+                return null;
+            }
+
+            return new(
+                $"{path} is not read. Move its value to the environment variable {variable}. If it is not meant for this silo, "
+                    + "rename or remove it",
+                IsFatal: true);
         }
 
         if (FindIntended(settings, path) is not { } setting
@@ -113,6 +122,31 @@ internal static class DoubtfulSettings
 
         IConfigurationSection FindStray() =>
             (settings.Configuration.GetSection(path).Exists() ? settings.Configuration : variables).GetSection(path);
+    }
+
+    // The application may have copied a secret into the section, or may load the silo's files with AddKeyPerFile.
+    private static bool IsInEffect(string value, string variable, SiloSection settings, IConfiguration variables)
+    {
+        if (value == FindVariable(variables, variable) || value == settings.Reader.Find(Setting.Secret)?.Value)
+        {
+            return true;
+        }
+
+        return FileVariables.Where(name => name == variable || name == $"{variable}_FILE")
+            .Any(name => FindVariable(variables, name) is { } file && IsContentOf(SettingText.Unquote(file), value));
+    }
+
+    private static bool IsContentOf(string file, string value)
+    {
+        try
+        {
+            return File.Exists(file) && File.ReadAllText(file).Trim() == value.Trim();
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            // The silo cannot use such a file either, so the key is reported.
+            return false;
+        }
     }
 
     // A configuration ignores the case of names, but among the operating systems only Windows does so.

@@ -30,6 +30,9 @@ internal sealed record SiloPlan(
     /// <summary>Gets the reasons why the data directory must not get a new cluster.</summary>
     public IReadOnlyList<string> Doubts { get; private init; } = [];
 
+    /// <summary>Gets why the silo must not start, or null. Such a plan only lets the host be built.</summary>
+    public OrleansConfigurationException? Refusal { get; private init; }
+
     /// <summary>Gets the address of all listeners. A name may lead to any interface, or to a translated address.</summary>
     public IPAddress Listen
     {
@@ -47,25 +50,48 @@ internal sealed record SiloPlan(
     /// <exception cref="OrleansConfigurationException">The settings are invalid or unsafe.</exception>
     public static SiloPlan Create(SiloSection settings, Machine machine)
     {
-        if (settings.Reader.FindMistakes().Any(mistake => mistake.IsFatal))
-        {
-            throw new OrleansConfigurationException($"UseEmbeddedDoozer: {DescribeDoubts()}");
-        }
-
+        RequireValidKeys(settings, machine);
         try
         {
             var data = DataLocation.Find(settings, machine);
             return ChooseRole(settings, machine, data?.Directory).AddWarnings(settings, machine, data);
         }
-        catch (OrleansConfigurationException exception) when (DescribeDoubts() is { Length: > 0 } doubts)
+        catch (OrleansConfigurationException exception) when (DescribeDoubts(settings, machine) is { Length: > 0 } doubts)
         {
             // A missing setting may have been misspelled.
             throw new OrleansConfigurationException($"{exception.Message} {doubts}");
         }
-
-        string DescribeDoubts() =>
-            string.Join(' ', DoubtfulSettings.Find(settings, machine.Variables).Select(doubt => doubt.Sentence));
     }
+
+    /// <summary>
+    /// Creates the plan, or one with a <see cref="Refusal"/>. A tool that only builds the host, such as a code generator, has
+    /// neither the deployment's settings nor its machine.
+    /// </summary>
+    /// <exception cref="OrleansConfigurationException">A key is unknown or malformed.</exception>
+    public static SiloPlan CreateOrDefer(SiloSection settings, Machine machine)
+    {
+        RequireValidKeys(settings, machine);
+        try
+        {
+            return Create(settings, machine);
+        }
+        catch (OrleansConfigurationException refusal)
+        {
+            SiloAddresses self = new("127.0.0.1", NodePorts.DefaultClient);
+            return new(self, IPAddress.Loopback, [self], DevelopmentDirectory, Identity: null) { Refusal = refusal };
+        }
+    }
+
+    private static void RequireValidKeys(SiloSection settings, Machine machine)
+    {
+        if (settings.Reader.FindMistakes().Any(mistake => mistake.IsFatal))
+        {
+            throw new OrleansConfigurationException($"UseEmbeddedDoozer: {DescribeDoubts(settings, machine)}");
+        }
+    }
+
+    private static string DescribeDoubts(SiloSection settings, Machine machine) =>
+        string.Join(' ', DoubtfulSettings.Find(settings, machine.Variables).Select(doubt => doubt.Sentence));
 
     private SiloPlan AddWarnings(SiloSection settings, Machine machine, DataLocation? data)
     {

@@ -58,10 +58,6 @@ internal sealed class SiloSection(IConfiguration configuration, string name)
 
     public bool ReplaceDamaged => ReadFlag(Setting.ReplaceDamaged) ?? false;
 
-    public bool? CompressState => ReadFlag(Setting.CompressState);
-
-    public bool EncryptState => ReadFlag(Setting.EncryptState) ?? false;
-
     public long? HistoryBytes => Read(Setting.HistoryBytes) is { } text ? ParseSize(Setting.HistoryBytes, text) : null;
 
     public static string KeyOf(Setting setting) => setting.SiloKey!;
