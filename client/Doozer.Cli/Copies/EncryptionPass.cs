@@ -11,7 +11,7 @@ namespace Doozer.Cli.Copies;
 internal sealed class EncryptionPass(ValueCodec codec, string? targetKey, int bytesMax)
 {
     internal const string CompressionRemedy =
-        "set the storage's Compress (CompressState for embedded silos) to true and add --keep-compression";
+        "set the storage's Compress (or the silos' CompressState) to true and add --keep-compression";
 
     private const int ProblemsMax = 1000;
 

@@ -53,7 +53,7 @@ internal sealed class EncryptCommand : Verb
           --keep-compression
                      keep compressed values compressed. Without it, a grain state loses its
                      compression when it is first encrypted. Add it if the storage's
-                     Compress, or CompressState of embedded silos, is true
+                     Compress, or the silos' CompressState, is true
           --force    required to encrypt outside /config and /grain, because only the
                      configuration source and grain storage decrypt, and IDoozer does not.
                      Also required if the application's other values have an unknown key

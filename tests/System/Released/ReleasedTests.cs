@@ -152,6 +152,8 @@ public sealed class ReleasedTests : IAsyncLifetime
         await node.StartAsync();
         Assert.Equal("bye", await GetAsync(node, "default", "/app/greeting"));
         Assert.Equal("tea", await GetAsync(node, "state", "/cart/k7"));
+        Assert.Equal("before the snapshot", await GetAsync(node, "default", "/seen/old"));
+        Assert.Equal("in another store", await GetAsync(node, "state", "/seen/state"));
     }
 
     [Fact]
