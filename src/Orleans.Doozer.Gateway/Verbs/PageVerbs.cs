@@ -44,7 +44,8 @@ internal static class PageVerbs
             request.MarkWaiting(1);
         }
 
-        if (call is { Kind: ReadKind.Names, Limit: not 1 } or { Kind: ReadKind.Files or ReadKind.RevisionAtTime or ReadKind.Splits })
+        if (call is { Kind: ReadKind.Names, Limit: not 1 }
+            or { Kind: ReadKind.Files or ReadKind.RevisionAtTime or ReadKind.Splits })
         {
             // A page may be slow, and the caller is the reading loop, which must continue with other requests.
             await Task.Yield();

@@ -68,7 +68,7 @@ internal sealed class TargetStores(CopyScope scope, PassLog log)
             log.Warn($"The {key} takes {size} of at most {limit} bytes as stored. If it grows, its writes will fail. Turn on "
                 + "compression, limit its growth, or keep it in a database.");
         }
-        else if (storage.Compress && StateSize.IsNearLimit(bytes.Length, ValueCodec.MaxBytes))
+        else if (storage.MayCompress(storage.Encrypt == true) && StateSize.IsNearLimit(bytes.Length, ValueCodec.MaxBytes))
         {
             log.Warn($"The {key} takes {bytes.Length} of at most {ValueCodec.MaxBytes} bytes before compression. If it grows, "
                 + "its writes will fail. Limit its growth, or keep it in a database.");

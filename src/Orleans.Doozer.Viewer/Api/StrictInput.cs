@@ -35,7 +35,9 @@ internal sealed class StrictInput(RequestDelegate next)
         var types = route.GetOrderedMetadata<IParameterBindingMetadata>()
             .Where(parameter => parameter.ParameterInfo.ParameterType != typeof(HttpContext))
             .ToDictionary(
-                parameter => parameter.Name, parameter => parameter.ParameterInfo.ParameterType, StringComparer.OrdinalIgnoreCase);
+                parameter => parameter.Name,
+                parameter => parameter.ParameterInfo.ParameterType,
+                StringComparer.OrdinalIgnoreCase);
         foreach (var (name, values) in query)
         {
             if (!types.TryGetValue(name, out var type))
