@@ -21,7 +21,7 @@ internal interface IDrillLedgerGrain : IDrillTallyGrain;
 internal interface IDrillMailGrain : IGrainWithStringKey;
 
 [GenerateSerializer]
-internal sealed record DrillOrder([property: Id(0)] int Amount);
+internal sealed record DrillOrder([property: Id(0)] int Amount, [property: Id(1)] byte[] Body);
 
 /// <summary>Counts orders. The amounts are random, so that a lost order and a repeated one do not cancel each other.</summary>
 [GenerateSerializer]
@@ -48,18 +48,19 @@ internal sealed class DrillSalesGrain([PersistentState("state")] IPersistentStat
     public async Task PlaceAsync(int amount)
     {
         var orders = BillingLoad.StreamOf(this, BillingLoad.Orders);
+        var order = BillingLoad.CreateOrder(amount);
         if (load.UsesTwoCalls)
         {
             state.State.Add(amount);
             await state.WriteStateAsync();
-            await orders.OnNextAsync(new(amount));
+            await orders.OnNextAsync(order);
             return;
         }
 
         await state.WriteStateAsync(commit =>
         {
             state.State.Add(amount);
-            commit.Publish(orders, new(amount));
+            commit.Publish(orders, order);
         });
     }
 
@@ -89,10 +90,15 @@ internal sealed class DrillBillingGrain : PublishingGrain<DrillTally>, IDrillBil
             throw new Streaming.EventRejectedException("The drill refuses this order.");
         }
 
+        while (File.Exists(BillingLoad.PauseFile))
+        {
+            await Task.Delay(CallLoad.Pause);
+        }
+
         BillingLoad.Report(await WriteStateOnceAsync(token, commit =>
         {
             State.Add(order.Amount);
-            commit.Publish(BillingLoad.StreamOf(this, BillingLoad.Bills), order);
+            commit.Publish(BillingLoad.StreamOf(this, BillingLoad.Bills), BillingLoad.CreateBill(order));
         }));
     }
 }
@@ -116,7 +122,20 @@ internal sealed class DrillLedgerGrain([PersistentState("state")] IPersistentSta
 internal sealed class DrillMailGrain : Grain, IDrillMailGrain
 {
     public override Task OnActivateAsync(CancellationToken cancellationToken) =>
-        BillingLoad.StreamOf(this, BillingLoad.Bills).SubscribeAsync((_, _) => File.Exists(BillingLoad.HoldFile)
-            ? throw new InvalidOperationException("The drill holds the bills.")
-            : Task.CompletedTask);
+        BillingLoad.StreamOf(this, BillingLoad.Bills).SubscribeAsync(SendAsync);
+
+    private Task SendAsync(DrillOrder bill, StreamSequenceToken? token)
+    {
+        if (File.Exists(BillingLoad.HoldFile))
+        {
+            throw new InvalidOperationException("The drill holds the bills.");
+        }
+
+        if (this.GetPrimaryKeyString() == BillingLoad.BouncingShop && File.Exists(BillingLoad.BounceFile))
+        {
+            throw new Streaming.EventRejectedException("The drill refuses to mail this bill.");
+        }
+
+        return Task.CompletedTask;
+    }
 }

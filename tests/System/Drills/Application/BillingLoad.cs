@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Security.Cryptography;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Streams;
 
@@ -23,8 +24,21 @@ internal sealed class BillingLoad(NodePlan plan, IGrainFactory grains)
     /// <summary>While this file exists, the orders of <see cref="RefusedAmount"/> fail.</summary>
     public const string RefuseFile = "billing.refuse";
 
-    public const int RefusedAmount = 1;
+    /// <summary>While this file exists, the bills of <see cref="BouncingShop"/> fail, but not in the ledger.</summary>
+    public const string BounceFile = "billing.bounce";
 
+    /// <summary>While this file exists, no order is billed.</summary>
+    public const string PauseFile = "billing.pause";
+
+    /// <summary>While this file exists, the orders are large.</summary>
+    public const string FloodFile = "billing.flood";
+
+    public const int RefusedAmount = 1;
+    public const string BouncingShop = "0";
+
+    // A large order, its bill and their marks take about 3.6 times the order, and a store reserves 4 times.
+    private const double BillGrowth = 2.5;
+    private const int LargeBytes = 4_000;
     private const int Callers = 4;
     private const int OrdersPerReport = 10;
 
@@ -41,6 +55,12 @@ internal sealed class BillingLoad(NodePlan plan, IGrainFactory grains)
 
     public static IAsyncStream<DrillOrder> StreamOf(Grain grain, string space) =>
         grain.GetStreamProvider(StreamLoad.Provider).GetStream<DrillOrder>(space, grain.GetPrimaryKeyString());
+
+    public static DrillOrder CreateOrder(int amount) =>
+        new(amount, RandomNumberGenerator.GetBytes(File.Exists(FloodFile) ? LargeBytes : 0));
+
+    public static DrillOrder CreateBill(DrillOrder order) =>
+        order with { Body = RandomNumberGenerator.GetBytes((int)(BillGrowth * order.Body.Length)) };
 
     public static void Report(bool isApplied)
     {

@@ -38,9 +38,10 @@ internal static partial class Catalog
         {
             Hosts = Hosts.Embedded | Hosts.Secret | Hosts.Encryption,
             Required = Hosts.Routing,
+            Setup = new() { Node = new() { MaxStoreBytes = 16 << 20 } },
             Workloads = [orders],
             Faults = options.Only(new BillingFaults(orders).All),
-            IsDone = After.Rounds(options.Number("--rounds", "How many faults.", 10)),
+            IsDone = After.Rounds(options.Number("--rounds", "How many faults.", 12)),
         };
     }
 

@@ -1,3 +1,5 @@
+using System.Text.Json;
+using Doozer.Cli.Cluster;
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Security;
@@ -105,6 +107,10 @@ internal sealed class DrillCluster : IAsyncDisposable
     /// <returns>Its output.</returns>
     public Task<string> RunCliAsync(string[] arguments, string? uri = null, int seconds = 60) =>
         Storage[0].RunAsync(Programs.Doozer, arguments, uri ?? Uri, seconds);
+
+    /// <summary>Returns the output of <c>doozer status</c>. The cluster must accept writes, but may be full.</summary>
+    public async Task<StatusDocument> ReadStatusAsync() => JsonSerializer.Deserialize(
+        await RunCliAsync(["status", "--json", "-t", "20s"], seconds: 120), StatusJson.Default.StatusDocument)!;
 
     public async Task<Member> FindLeaderAsync(CancellationToken stop)
     {

@@ -1,6 +1,3 @@
-using System.Text.Json;
-using Doozer.Cli.Cluster;
-
 namespace Orleans.Doozer.SystemTests.Drills;
 
 /// <summary>Gives each storage silo a volume and a heap, so that one resource is scarce: size, memory or disk.</summary>
@@ -39,7 +36,7 @@ internal sealed class Volumes(DrillCluster cluster, string resource)
     /// <summary>Fills the followers' volumes until no snapshot fits, as another program would. Returns its files.</summary>
     public async Task<List<string>> CrowdFollowersAsync()
     {
-        var status = await ReadStatusAsync();
+        var status = await cluster.ReadStatusAsync();
         var leader = status.Nodes.Single(node => node.Id == status.Leader).Address;
         List<string> files = [];
         foreach (var node in cluster.Storage.Where(node => node.Plan.Address != leader))
@@ -58,10 +55,6 @@ internal sealed class Volumes(DrillCluster cluster, string resource)
 
         return files;
     }
-
-    /// <summary>Returns the status of the cluster, which must accept writes.</summary>
-    public async Task<StatusDocument> ReadStatusAsync() => JsonSerializer.Deserialize(
-        await RunCliAsync("status", "--json", "-t", "20s"), StatusJson.Default.StatusDocument)!;
 
     /// <summary>Runs the CLI with the time that a full store needs.</summary>
     public Task<string> RunCliAsync(params string[] arguments) => cluster.RunCliAsync(arguments, seconds: 120);

@@ -5,8 +5,6 @@ namespace Orleans.Doozer.SystemTests.Drills;
 /// <summary>Requires that each saved order of the <see cref="BillingLoad"/> is billed once, and each bill booked once.</summary>
 internal sealed class BilledOrders(bool usesTwoCalls) : Workload
 {
-    private const string Root = "/orleans-stream/*/*";
-
     /// <summary>Gets the number of saved orders at the latest audit.</summary>
     public long Placed { get; private set; }
 
@@ -22,8 +20,9 @@ internal sealed class BilledOrders(bool usesTwoCalls) : Workload
     public override async Task CheckRoundAsync()
     {
         var shops = (await DrainAsync()).Chunk(6).ToList();
+        await Batches.RequireNoneFailedAsync(Run);
         Placed = shops.Sum(shop => shop[0]);
-        var wrong = shops.Count(shop => shop.Chunk(2).Any(tally => !tally.SequenceEqual(shop.AsSpan(0, 2))));
+        var wrong = shops.Count(shop => !IsBalanced(shop));
         var summary = $"{Placed} placed, {shops.Sum(shop => shop[2])} billed, {shops.Sum(shop => shop[4])} booked";
         Require.That(wrong == 0, $"the orders, bills and bookings of {wrong} shops differ: {summary}");
         Run.Print($"  {summary}");
@@ -39,21 +38,20 @@ internal sealed class BilledOrders(bool usesTwoCalls) : Workload
     /// <summary>Stops the orders, waits until no event is queued, and returns the tallies.</summary>
     public async Task<long[]> DrainAsync()
     {
-        // A silo audits only after its own orders have completed.
-        Switch(BillingLoad.AuditFile, isOn: true);
-        await AuditAsync(Cluster.Silos);
-        await Run.PollAsync(async () => await CountAsync("*/*") == 0, "the queues are empty");
+        await StopOrdersAsync();
+        await Batches.DrainAsync(Run);
         return await AuditAsync(Cluster.Silos[..1]);
     }
 
-    public int CountRepetitions(long since) => Cluster.All.Sum(member => member.Events(DrillEventKind.Repeated, since).Count());
-
-    /// <summary>Counts the files that match a glob in the provider's directory.</summary>
-    public async Task<int> CountAsync(string glob)
+    /// <summary>Stops the orders, and waits until all are billed and booked, although their bills may still be queued.</summary>
+    public async Task UntilBookedAsync()
     {
-        await using var doozer = Cluster.ConnectClient(isTcp: true);
-        return await doozer.WalkAsync($"{Root}/{glob}", cancellationToken: Run.Stop).CountAsync(Run.Stop);
+        await StopOrdersAsync();
+        await Run.PollAsync(
+            async () => (await AuditAsync(Cluster.Silos[..1])).Chunk(6).All(IsBalanced), "all orders are billed and booked");
     }
+
+    public int CountRepetitions(long since) => Cluster.All.Sum(member => member.Events(DrillEventKind.Repeated, since).Count());
 
     public void Switch(string file, bool isOn)
     {
@@ -73,6 +71,15 @@ internal sealed class BilledOrders(bool usesTwoCalls) : Workload
         Cluster.Silos.ForEach(
             silo => silo.Plan = silo.Plan with { Loads = silo.Plan.Loads | Loads.Billing, UsesTwoCalls = usesTwoCalls });
         return true;
+    }
+
+    private static bool IsBalanced(long[] shop) => shop.Chunk(2).All(tally => tally.SequenceEqual(shop.AsSpan(0, 2)));
+
+    private async Task StopOrdersAsync()
+    {
+        // A silo audits only after its own orders have completed.
+        Switch(BillingLoad.AuditFile, isOn: true);
+        await AuditAsync(Cluster.Silos);
     }
 
     private async Task<long[]> AuditAsync(List<Member> silos)

@@ -12,6 +12,8 @@ internal sealed class Capacity(string resource) : Workload
     private IDoozerLock[] _locks = [];
     private Volumes _volumes = null!;
 
+    public static bool IsWarning(string text) => text.Contains("is nearly full", StringComparison.Ordinal);
+
     /// <summary>Returns the steps. Small states come last, because their tombstones stay for an hour.</summary>
     public IEnumerable<Fault> ListSteps(DrillRun run)
     {
@@ -62,8 +64,6 @@ internal sealed class Capacity(string resource) : Workload
 
         return $"the limit of {resource} warned first, kept the locks, and had a way out";
     }
-
-    private static bool IsWarning(string text) => text.Contains("is nearly full", StringComparison.Ordinal);
 
     private static async Task RequireGrowthAsync(GrowingData data, long bytes, string when)
     {
@@ -142,7 +142,7 @@ internal sealed class Capacity(string resource) : Workload
         while (true)
         {
             Run.Stop.ThrowIfCancellationRequested();
-            var status = await _volumes.ReadStatusAsync();
+            var status = await Cluster.ReadStatusAsync();
             var capacity = status.Stores.Select(store => store.Capacity!).MaxBy(store => store.Percent)!;
             var limit = capacity.LimitBytes * (resource == "size" ? _stores.Count : 1);
             if (capacity.Percent < WarningPercent)
@@ -162,7 +162,7 @@ internal sealed class Capacity(string resource) : Workload
 
     private async Task<bool> HasRoomAsync()
     {
-        var status = await _volumes.ReadStatusAsync();
+        var status = await Cluster.ReadStatusAsync();
         return status.Stores.All(store => store.Capacity is { Percent: < WarningPercent }) && !status.Notices.Any(IsWarning);
     }
 
