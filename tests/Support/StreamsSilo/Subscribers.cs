@@ -1,3 +1,4 @@
+using Orleans.Doozer.Streaming;
 using Orleans.Streams;
 
 namespace StreamsSilo;
@@ -26,7 +27,10 @@ internal sealed class Subscription
     public StreamSubscriptionHandle<Order>? Handle { get; set; }
 }
 
-/// <summary>Prints each event as <c>delivered NAMESPACE/KEY/NUMBER</c>, and hangs while the file <c>hold</c> exists.</summary>
+/// <summary>
+/// Prints each event as <c>delivered NAMESPACE/KEY/NUMBER</c>. It hangs while the file <c>hold</c> exists. While the file
+/// <c>reject</c> exists, it prints <c>rejected</c> instead, and the batch fails.
+/// </summary>
 internal sealed class Inbox(bool rejects)
 {
     public const string Provider = "events";
@@ -39,6 +43,12 @@ internal sealed class Inbox(bool rejects)
         if (rejects)
         {
             throw new InvalidOperationException("This silo rejects every event.");
+        }
+
+        if (File.Exists("reject"))
+        {
+            Console.WriteLine($"rejected {stream}/{order.Number}");
+            throw new EventRejectedException("The file 'reject' exists.");
         }
 
         while (File.Exists("hold"))

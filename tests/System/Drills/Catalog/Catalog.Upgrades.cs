@@ -90,10 +90,14 @@ internal static partial class Catalog
             Workloads = [events],
 
             // Both versions first deliver each other's events. The new version then inherits a backlog that both have written.
+            // The retry takes the batches that have failed before, during and after the upgrade.
             Faults =
             [
+                events.Reject,
                 events.Replace(0, isNew: true), events.Replace(0, isNew: false), events.Replace(1, isNew: true),
+                events.Reject,
                 events.Hold, events.Replace(0, isNew: true), events.Replace(2, isNew: true), events.Release,
+                events.Reject, events.Retry,
             ],
             Recovery = Hold.None,
         };
