@@ -27,11 +27,11 @@ internal static class ProvidersCommand
         DefaultValueFactory = _ => [ProviderSystem.Redis, ProviderSystem.Doozerd, ProviderSystem.Embedded],
     }.AcceptOnlyFromAmong("redis", "redis3", "postgres", "doozerd", "embedded");
 
-    private static readonly Option<StateEncoding[]> Encodings = new("--encodings")
+    private static readonly Option<StateForm[]> Encodings = new("--encodings")
     {
         Description = "The encodings of the carts",
         AllowMultipleArgumentsPerToken = true,
-        DefaultValueFactory = _ => [StateEncoding.Plain, StateEncoding.Compressed, StateEncoding.Encrypted],
+        DefaultValueFactory = _ => [StateForm.Plain, StateForm.Compressed, StateForm.Encrypted],
     };
 
     private static readonly Option<int?> History = new("--history-mib")
@@ -67,7 +67,7 @@ internal static class ProvidersCommand
         var phase = new Argument<string>("phase").AcceptOnlyFromAmong(Short, Sustained, Carts);
         var system = new Argument<ProviderSystem>("system");
         var connection = new Argument<string>("connection");
-        var encoding = new Argument<StateEncoding>("encoding");
+        var encoding = new Argument<StateForm>("encoding");
         var command = new Command("provider-silos", "Run the silos of the providers command")
         {
             phase, system, connection, encoding, Seconds, History,
@@ -158,12 +158,12 @@ internal static class ProvidersCommand
         }
     }
 
-    private static StateEncoding[] EncodingsOf(string phase, ProviderSystem system) => (phase, system) switch
+    private static StateForm[] EncodingsOf(string phase, ProviderSystem system) => (phase, system) switch
     {
-        (not Carts, _) => [StateEncoding.Default],
+        (not Carts, _) => [StateForm.Default],
         (_, ProviderSystem.Redis or ProviderSystem.Redis3 or ProviderSystem.Postgres) =>
-            [StateEncoding.Plain, StateEncoding.Compressed],
-        _ => [StateEncoding.Plain, StateEncoding.Compressed, StateEncoding.Encrypted],
+            [StateForm.Plain, StateForm.Compressed],
+        _ => [StateForm.Plain, StateForm.Compressed, StateForm.Encrypted],
     };
 
     private static int?[] HistoriesOf(ProviderSystem system, int? mebibytes) =>

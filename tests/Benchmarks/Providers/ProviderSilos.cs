@@ -8,7 +8,7 @@ using Orleans.Storage;
 namespace Orleans.Doozer.Benchmarks.Providers;
 
 /// <summary>Three silos that use one system for membership, grain state and reminders. They run until the process exits.</summary>
-internal sealed class ProviderSilos(ProviderSystem system, string connection, StateEncoding encoding, long? historyBytes = null)
+internal sealed class ProviderSilos(ProviderSystem system, string connection, StateForm encoding, long? historyBytes = null)
 {
     public const int Count = SiloReadiness.Silos;
 
@@ -84,12 +84,12 @@ internal sealed class ProviderSilos(ProviderSystem system, string connection, St
 
     private void AddEncoding(IServiceCollection services)
     {
-        if (encoding == StateEncoding.Default)
+        if (encoding == StateForm.Default)
         {
             return;
         }
 
-        var compresses = encoding != StateEncoding.Plain;
+        var compresses = encoding != StateForm.Plain;
         if (compresses && system is ProviderSystem.Redis or ProviderSystem.Redis3 or ProviderSystem.Postgres)
         {
             services.AddSingleton<IGrainStorageSerializer>(provider =>
@@ -100,7 +100,7 @@ internal sealed class ProviderSilos(ProviderSystem system, string connection, St
         services.ConfigureAll<DoozerGrainStorageOptions>(storage =>
         {
             storage.Compress = compresses;
-            storage.Encrypt = encoding == StateEncoding.Encrypted;
+            storage.Encrypt = encoding == StateForm.Encrypted;
             storage.EncryptionKeys = _keys;
         });
     }

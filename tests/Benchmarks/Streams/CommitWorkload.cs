@@ -13,7 +13,7 @@ internal sealed class CommitWorkload(string directory, TimeSpan duration, Cancel
     // The JIT compiler competes with the silos during these rounds.
     private const int WarmUpRounds = 4;
 
-    private readonly ProviderSilos _silos = new(ProviderSystem.Embedded, directory, StateEncoding.Plain)
+    private readonly ProviderSilos _silos = new(ProviderSystem.Embedded, directory, StateForm.Plain)
     {
         Configure = silo => silo.AddDoozerStreams(SubscriberGrain.Provider).AddDoozerGrainStorage("PubSubStore"),
     };

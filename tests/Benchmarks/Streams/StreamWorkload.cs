@@ -36,7 +36,7 @@ internal sealed class StreamWorkload
 
         // NATS has no providers for membership and state.
         var (store, location) = system == ProviderSystem.JetStream ? (ProviderSystem.Embedded, home) : (system, connection);
-        _silos = new(store, location, StateEncoding.Default) { Configure = silo => AddStreams(silo, system, connection) };
+        _silos = new(store, location, StateForm.Default) { Configure = silo => AddStreams(silo, system, connection) };
     }
 
     public Dictionary<string, double> Results { get; } = [];

@@ -1,7 +1,7 @@
 namespace Orleans.Doozer.Benchmarks.Providers;
 
 /// <summary>How the measured application stores its grain state.</summary>
-internal enum StateEncoding
+internal enum StateForm
 {
     /// <summary>Each provider's default, with which only Doozer's compresses.</summary>
     Default,
