@@ -273,7 +273,7 @@ internal sealed class QueueReader : IQueueAdapterReceiver, IDisposable
         }
         catch (Exception exception)
         {
-            _state.OnRemovalFailed(removal);
+            _state.OnRemovalFailed(removal, exception);
             _log.RemovalFailed(exception);
         }
 

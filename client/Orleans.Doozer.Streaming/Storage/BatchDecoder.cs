@@ -44,16 +44,9 @@ internal sealed class BatchDecoder(Serializer serializer, ValueCodec codec)
         return problem is null;
     }
 
-    // 'doozer encrypt' raises a file's revision, so the name must keep its stream's tokens in order.
-    private static Revision FindSequenceNumber(DoozerEntry file)
-    {
-        if (ValueCodec.IsEncrypted(file.Value.Span) && StreamFiles.FindPublication(file.Path) is { } published)
-        {
-            return published;
-        }
-
-        return file.Revision;
-    }
+    // Batches are read in the order of their names. A retry, a restore or 'doozer encrypt' raises a file's revision above those
+    // of later batches, so only the name keeps their tokens in order.
+    private static Revision FindSequenceNumber(DoozerEntry file) => StreamFiles.FindPublication(file.Path) ?? file.Revision;
 
     private static string? FindKeyId(DoozerEntry file)
     {

@@ -28,9 +28,6 @@ public readonly record struct CapacityShare(long ShareBytes)
     /// <summary>Gets the part of <see cref="UsedBytes"/> that versions give up before a write is rejected.</summary>
     public long EvictableBytes { get; private init; }
 
-    /// <summary>Gets the estimated part of <see cref="UsedBytes"/> for the files of streams.</summary>
-    public long StreamBytes { get; private init; }
-
     /// <summary>Gets the use that the status reports, which omits the versions that would yield to a write.</summary>
     public long RequiredBytes => NeedsDiskSpace ? UsedBytes : UsedBytes - EvictableBytes;
 
@@ -57,7 +54,6 @@ public readonly record struct CapacityShare(long ShareBytes)
     {
         UsedBytes = UsedBytes + bytes,
         EvictableBytes = EvictableBytes + store.Current.Versions.Table.BytesAbove(VersionFloorBytes),
-        StreamBytes = StreamBytes + store.StreamMemoryBytes,
         CoordinationBytes = CoordinationBytes + store.CoordinationBytes,
         MembershipBytes = MembershipBytes + store.MembershipBytes,
     };

@@ -19,14 +19,17 @@ internal sealed class StatusReader(ReplicaHost host, ReplicaServices services)
         var disk = host.DiskShare;
         var machine = host.Machine;
         var view = machine?.Current;
+
+        // A relay into this store is a publisher here. If another store's backlog counted, it would refuse its own relay.
+        var streamMemory = machine?.StreamMemoryBytes ?? 0;
         return new(
             new(CapacityResource.Size, view?.SizeBytes ?? 0, services.Options.MaxStoreBytes)
             {
                 LimitsTokens = HasTokens(view),
                 StreamBytes = machine?.StreamBytes ?? 0,
             },
-            new(CapacityResource.Memory, memory.RequiredBytes, memory.MaxDataBytes) { StreamBytes = memory.StreamBytes },
-            StoreCapacity.OfDisk(disk.RequiredBytes, LimitOf(disk), disk.NeedsDiskSpace, memory.StreamBytes),
+            new(CapacityResource.Memory, memory.RequiredBytes, memory.MaxDataBytes) { StreamBytes = streamMemory },
+            StoreCapacity.OfDisk(disk.RequiredBytes, LimitOf(disk), disk.NeedsDiskSpace, streamMemory),
             services.Journal.IsFull);
     }
 
@@ -96,7 +99,7 @@ internal sealed class StatusReader(ReplicaHost host, ReplicaServices services)
             NeedsDiskSpace = disk.NeedsDiskSpace,
             HasTokens = HasTokens(view),
             StreamBytes = machine?.StreamBytes ?? 0,
-            StreamMemoryBytes = memory.StreamBytes,
+            StreamMemoryBytes = machine?.StreamMemoryBytes ?? 0,
             VersionBytes = view?.VersionBytes ?? 0,
             CatchUp = CatchUpNotice.DescribeFailure(services.Options.Address, host.Runner?.Snapshots) ?? CatchUpNotice.Describe(
                 services.Options.Address, replica.Decided - replica.Applied, host.CatchUpProgress, host.SnapshotProgress),

@@ -16,6 +16,7 @@ internal sealed class Blockages
     public static readonly TimeSpan Delay = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<PendingBatch, IReadOnlyList<Failure>> _recorded = [];
+    private readonly Dictionary<PendingBatch, Failure> _refusedMoves = [];
     private readonly Queue<Blockage> _due = [];
     private bool _isWriting;
 
@@ -34,18 +35,18 @@ internal sealed class Blockages
         var byRoom = lanes.ToLookup(static lane => lane.LacksRoom);
         var blocked = byRoom[false].ToLookup(static lane => lane.First!);
         var cramped = ChooseForRoom(byRoom[true]);
-        foreach (var batch in _recorded.Keys.Where(batch => !blocked.Contains(batch) && batch != cramped?.First))
+        foreach (var batch in _recorded.Keys.Where(batch => !blocked.Contains(batch) && batch != cramped?.Batch))
         {
             _due.Enqueue(new(batch, []));
         }
 
         if (cramped is not null && !HasRoomRecord(cramped))
         {
-            _due.Enqueue(new(cramped.First!, [cramped.Trouble]));
+            _due.Enqueue(cramped);
         }
 
         // The batches that have a record keep their places.
-        var recordable = blocked.Where(group => group.Key != cramped?.First)
+        var recordable = blocked.Where(group => group.Key != cramped?.Batch)
             .OrderByDescending(group => _recorded.ContainsKey(group.Key))
             .GroupBy(static group => group.First().Subscription.Subscriber.Type)
             .SelectMany(groups => groups.Where((group, index) => index < MaxRecorded || _recorded.ContainsKey(group.Key)));
@@ -59,6 +60,12 @@ internal sealed class Blockages
             }
         }
     }
+
+    /// <summary>Notes that a failed batch blocks its stream, because the store has no room for its move.</summary>
+    public void OnMoveRefused(PendingBatch batch, string refusal) =>
+        _refusedMoves[batch] = new(FailureCause.NoRoom, Failure.Shorten($"the batch cannot move to 'failed': {refusal}"));
+
+    public void OnMoved(PendingBatch batch) => _refusedMoves.Remove(batch);
 
     public Blockage? TakeDue()
     {
@@ -89,9 +96,14 @@ internal sealed class Blockages
     }
 
     // One record names a lack of room for the whole queue. It is admitted above the ceiling of marks, whose room more would take.
-    private Lane? ChooseForRoom(IEnumerable<Lane> lanes) => lanes.FirstOrDefault(HasRoomRecord) ?? lanes.FirstOrDefault();
+    private Blockage? ChooseForRoom(IEnumerable<Lane> lanes)
+    {
+        var waits = lanes.Select(static lane => new Blockage(lane.First!, [lane.Trouble]))
+            .Concat(_refusedMoves.Select(static move => new Blockage(move.Key, [move.Value])));
+        return waits.FirstOrDefault(HasRoomRecord) ?? waits.FirstOrDefault();
+    }
 
-    private bool HasRoomRecord(Lane lane) => _recorded.GetValueOrDefault(lane.First!) is [{ Cause: FailureCause.NoRoom }];
+    private bool HasRoomRecord(Blockage wait) => _recorded.GetValueOrDefault(wait.Batch) is [{ Cause: FailureCause.NoRoom }];
 
     // A message can differ in each call, by a time or an ID. The exception's type precedes it.
     private static (FailureCause, string?, int, string) EssenceOf(Failure failure) =>

@@ -120,11 +120,19 @@ internal sealed class QueueState
 
         if (removal is Move { Batch: { } batch })
         {
+            _blockages.OnMoved(batch);
             _dispatcher.Unblock(batch);
         }
     }
 
-    public void OnRemovalFailed(Removal removal) => _removals.OnFailed(removal);
+    public void OnRemovalFailed(Removal removal, Exception? cause = null)
+    {
+        _removals.OnFailed(removal);
+        if (removal is Move { Batch: { } batch } && cause is DoozerException { IsFull: true })
+        {
+            _blockages.OnMoveRefused(batch, cause.Message);
+        }
+    }
 
     public void OnWritten(Blockage blockage, bool hasSucceeded) => _blockages.OnWritten(blockage, hasSucceeded);
 

@@ -48,6 +48,8 @@ public sealed class RetryTests
         Assert.Equal(stateFails ? [1, 3, 2] : [1, 2, 3], (await application.ReadAsync(typeof(OnceGrain), Key)).Applied);
         Assert.Equal(stateFails ? [1, 2, 3, 1, 2] : [1, 2, 3], calls);
         Assert.Equal(stateFails ? [1, 2, 3] : [1, 3, 1, 2], inbox.Deliveries.Select(each => each.Number));
+        var byToken = inbox.Deliveries.DistinctBy(each => each.Token).OrderBy(each => each.Token);
+        Assert.Equal([1, 2, 3], byToken.Select(each => each.Number));
         await new MarkCleanup(application.Store, Batches.Files).RunAsync(default);
         Assert.False(await application.Store.WalkAsync($"{Root}/applied/**").AnyAsync());
 

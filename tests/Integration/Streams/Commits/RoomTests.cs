@@ -90,6 +90,49 @@ public sealed class RoomTests
         await application.Streams.UntilFilesAsync(queued: 0);
     }
 
+    [Fact]
+    public async Task Move_StateHasTakenItsRoom_NamesThatCauseAndThenContinues()
+    {
+        await using var application = await StartAsync();
+        var inbox = application.Streams.Inbox;
+        inbox.Work = async (_, number) =>
+        {
+            await inbox.Gate.Task;
+            if (number == 1)
+            {
+                throw new EventRejectedException("The order is invalid.");
+            }
+        };
+        await application.Streams.PublishAsync([Key], [1, 2]);
+        await application.Store.CreateAsync("/data", new byte[StoreBytes * 96 / 100]);
+
+        inbox.Gate.SetResult();
+
+        await Wait.UntilAsync(
+            async () => (await application.Streams.SurveyAsync()).Exists(stream => stream.Stuck is { LacksRoom: true }),
+            "a record names room as the cause");
+        await application.Store.DeleteAsync("/data", Revision.Clobber);
+        await application.Streams.UntilFilesAsync(queued: 0, failed: 1);
+        await Wait.UntilAsync(
+            async () => !await application.Store.WalkAsync(Batches.Files.RoomRecords).AnyAsync(), "the record is deleted");
+    }
+
+    // Otherwise, a backlog that has filled the memory would refuse the relay that moves it into another store.
+    [Fact]
+    public async Task Backlog_OfAnotherStore_ReservesNoMemoryOrDisk()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 1);
+        await using var other = await cluster.CreateStoreAsync();
+        var queued = DoozerWrite.AppendedPath(Batches.Queue, new(1));
+        await cluster.Client.CreateAsync(queued, new byte[1000]);
+        var reserved = cluster.Nodes[0].Store.Status.StreamMemoryBytes;
+
+        await other.Client.CreateAsync(queued, new byte[100_000]);
+
+        Assert.InRange(reserved, 1000, 2000);
+        Assert.Equal(reserved, cluster.Nodes[0].Store.Status.StreamMemoryBytes);
+    }
+
     [Theory]
     [InlineData("Orleans", 1_001_000)]
     [InlineData("TCP", 1_001_000)]
