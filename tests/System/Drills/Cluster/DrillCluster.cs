@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Doozer.Cli.Cluster;
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Protocol.Wire;
@@ -109,8 +110,14 @@ internal sealed class DrillCluster : IAsyncDisposable
         Storage[0].RunAsync(Programs.Doozer, arguments, uri ?? Uri, seconds);
 
     /// <summary>Returns the output of <c>doozer status</c>. The cluster must accept writes, but may be full.</summary>
-    public async Task<StatusDocument> ReadStatusAsync() => JsonSerializer.Deserialize(
-        await RunCliAsync(["status", "--json", "-t", "20s"], seconds: 120), StatusJson.Default.StatusDocument)!;
+    public async Task<StatusDocument> ReadStatusAsync()
+    {
+        var status = JsonNode.Parse(await RunCliAsync(["status", "--json", "-t", "20s"], seconds: 120))!.AsObject();
+
+        // The CLI's type for a provider's backlog can only be serialized.
+        status.Remove("streams");
+        return status.Deserialize(StatusJson.Default.StatusDocument)!;
+    }
 
     public async Task<Member> FindLeaderAsync(CancellationToken stop)
     {
