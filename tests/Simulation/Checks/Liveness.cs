@@ -25,7 +25,10 @@ internal sealed class Liveness(World world, Operator @operator, Expirer? expirer
 
         Await(boundUs, "the change of voters takes effect", IsVoterChangeInForce);
         Serve(boundUs, "after healing");
-        Await(boundUs, "every node has erased the purged values", () => Live().All(world.Checker.HasErased), "erasure");
+
+        // A node first retains its log for a peer that has copied its snapshot, by a clock that may be slow.
+        var erasureUs = boundUs + (1_500 * world.Options.RetainedLogMs);
+        Await(erasureUs, "every node has erased the purged values", () => Live().All(world.Checker.HasErased), "erasure");
         EndLeases(boundUs);
         if (world.Options.AutomaticVoters > 0)
         {

@@ -89,6 +89,22 @@ public sealed class JournalErasureTests : IDisposable
     }
 
     [Fact]
+    public async Task Erasure_ARowHasReusedAPageOfARemovedOne_ZeroesTheRestOfThatPage()
+    {
+        await using var open = Open();
+
+        // Each row has one overflow page. The second does not fill it, and SQLite reuses the only free page as it is.
+        await open.Journal.AppendAsync(Purged, Accept(1, batch: Fill(Secret, 5_000)), Decided(1));
+        await open.Journal.AppendAsync(Purged, Truncate(1));
+        await open.Journal.AppendAsync(Purged, Accept(2, batch: Fill("kept", 4_200)));
+        await open.Journal.AppendAsync(Purged, Truncate(1) with { Erases = true });
+
+        Assert.True(await _erasures.WaitAsync(TestTimeout));
+        Assert.Empty(FindSecret());
+        Assert.Equal(Fill("kept", 4_200), Assert.Single(open.Journal.Load(Purged).Entries).Batch);
+    }
+
+    [Fact]
     public async Task Erasure_AReaderSeesTheRemovedRows_WaitsForItWithoutDelayingVotes()
     {
         await using var open = Open();
