@@ -121,13 +121,13 @@ public sealed class RoomTests
     [Fact]
     public async Task Backlog_OfAnotherStore_ReservesNoMemoryOrDisk()
     {
-        await using var cluster = await TestCluster.StartAsync(nodes: 1);
-        await using var other = await cluster.CreateStoreAsync();
+        await using var cluster = await TestCluster.StartAsync(
+            nodes: 1, options => options.ConfigureNode = (_, node) => node.Stores.Add("other"));
         var queued = DoozerWrite.AppendedPath(Batches.Queue, new(1));
         await cluster.Client.CreateAsync(queued, new byte[1000]);
         var reserved = cluster.Nodes[0].Store.Status.StreamMemoryBytes;
 
-        await other.Client.CreateAsync(queued, new byte[100_000]);
+        await cluster.ClusterClient.GetDoozer("other").CreateAsync(queued, new byte[100_000]);
 
         Assert.InRange(reserved, 1000, 2000);
         Assert.Equal(reserved, cluster.Nodes[0].Store.Status.StreamMemoryBytes);
