@@ -13,7 +13,7 @@ internal sealed class StreamFiles
     public const int QueueCount = 8;
 
     /// <summary>The key in the <see cref="RequestContext"/> under which a handler has the path of its batch.</summary>
-    public const string HandledBatchKey = "doozer.batch";
+    public const string HandledBatchKey = "DoozerBatch";
 
     private const string MarksName = "applied";
     private const string ListName = "handled";

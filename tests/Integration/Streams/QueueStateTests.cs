@@ -379,7 +379,7 @@ public sealed class QueueStateTests
         }
 
         Read(Next());
-        Sweep().OfType<Move>().ToList().ForEach(_state.OnRemovalFailed);
+        Sweep().OfType<Move>().ToList().ForEach(move => _state.OnRemovalFailed(move));
 
         Assert.Contains(Sweep(TimeSpan.FromSeconds(1)), work => work is Deletion);
     }
