@@ -15,6 +15,7 @@ internal sealed class ErasurePolicy(ReplicaOptions options)
     private Revision _coveredPurge;
     private bool _isScheduled;
     private long _dueMs;
+    private long _holdEndMs = long.MinValue;
     private Request? _request;
     private Slot? _erasable;
 
@@ -41,8 +42,15 @@ internal sealed class ErasurePolicy(ReplicaOptions options)
     public void OnSnapshotRequested(Slot slot, Revision lastPurge, long wallMs)
     {
         _request = new(slot, lastPurge, wallMs);
+        _holdEndMs = _dueMs + options.ErasureStaggerMs;
         _dueMs = wallMs + options.ErasureStaggerMs;
     }
+
+    /// <summary>
+    /// Determines whether the log must stay for now. The snapshot covers the newest slots, so a node that lags only briefly
+    /// would otherwise have to copy it, and its watches would fail. A clock that was set back ends the wait.
+    /// </summary>
+    public bool HoldsLog(long wallMs) => wallMs < _holdEndMs && _holdEndMs - wallMs <= options.ErasureStaggerMs;
 
     public void OnSnapshotSaved(Slot slot)
     {

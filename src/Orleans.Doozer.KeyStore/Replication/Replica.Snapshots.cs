@@ -169,7 +169,9 @@ public sealed partial class Replica
 
     private void TruncateLog(long nowMs, Effects effects)
     {
-        if (_retention.TakeTruncation(Disk.IsFull || Disk.Room.IsShort, nowMs) is { } slot)
+        var needsSpace = Disk.IsFull || Disk.Room.IsShort;
+        var isHeld = !needsSpace && _erasure.HoldsLog(WallMs);
+        if (!isHeld && _retention.TakeTruncation(needsSpace, nowMs) is { } slot)
         {
             _acceptor.Truncate(slot, effects.Writes);
         }

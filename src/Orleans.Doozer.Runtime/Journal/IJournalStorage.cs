@@ -56,7 +56,8 @@ internal interface IJournalStorage : IDisposable
     void Clean();
 
     /// <summary>Overwrites a small, bounded part of the removed data, as <see cref="TruncateWrite.Erases"/> requests.</summary>
-    void Erase()
+    /// <param name="verifyAsync">Completes when the stored data has proved to be intact.</param>
+    void Erase(Func<Task> verifyAsync)
     {
     }
 }

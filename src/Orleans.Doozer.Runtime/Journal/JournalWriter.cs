@@ -213,7 +213,7 @@ internal sealed class JournalWriter(
         }
         else if (NeedsErasing)
         {
-            Commit([new(target => target.Erase(), null)], null, JournalStep.AfterClean);
+            Commit([new(target => target.Erase(Scrubber!.VerifyAsync), null)], null, JournalStep.AfterClean);
         }
         else
         {

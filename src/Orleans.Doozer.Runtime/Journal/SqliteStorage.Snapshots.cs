@@ -95,7 +95,7 @@ internal sealed partial class SqliteStorage
         }
     }
 
-    public void Erase()
+    public void Erase(Func<Task> verifyAsync)
     {
         if (!_eraser.IsRunning)
         {
@@ -103,7 +103,7 @@ internal sealed partial class SqliteStorage
             _unerased.RemoveWhere(IsClean);
         }
 
-        _eraser.Step();
+        _eraser.Step(verifyAsync);
     }
 
     private bool IsClean(Store store) => !_truncated.Contains(store) && !_replaced.Exists(old => old.Store == store);

@@ -33,7 +33,6 @@ public sealed class ErasureTests
         var replica = Create(Voters[0]);
         Purge(replica, 0);
         replica.SnapshotSaved(TakeSnapshot(replica, 0)!.Value, 0, _effects);
-        Assert.True(Erases());
 
         Purge(replica, jumpMs);
         Purge(replica, jumpMs + MinuteMs);
@@ -64,9 +63,29 @@ public sealed class ErasureTests
         replica.RetainLog(Voters[1], Slot.Zero, 0);
         Purge(replica, 0);
         replica.SnapshotSaved(TakeSnapshot(replica, 0)!.Value, 0, _effects);
+        replica.WallMs = MinuteMs;
+        replica.Tick(0, _effects);
         Assert.False(Erases());
 
         replica.Tick(5 * MinuteMs, _effects);
+
+        Assert.True(Erases());
+    }
+
+    [Theory]
+    [InlineData(MinuteMs)]
+    [InlineData(-HourMs)]
+    public void Erasure_APeerMayLag_KeepsTheLogForAMinuteUnlessTheClockIsSetBack(long wallMs)
+    {
+        var replica = Create(Voters[0]);
+        Purge(replica, 0);
+        replica.SnapshotSaved(TakeSnapshot(replica, 0)!.Value, 0, _effects);
+        replica.WallMs = MinuteMs - 1;
+        replica.Tick(0, _effects);
+        Assert.Empty(_effects.Writes.OfType<TruncateWrite>());
+
+        replica.WallMs = wallMs;
+        replica.Tick(0, _effects);
 
         Assert.True(Erases());
     }

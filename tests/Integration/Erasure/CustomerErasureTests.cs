@@ -31,6 +31,14 @@ public sealed class CustomerErasureTests
         };
         await application.StartAsync(nodes: 3);
         var cluster = application.Cluster;
+
+        // A node retains its log for two real minutes after a joining peer has copied its snapshot, unless it restarts.
+        for (var index = 0; index <= Stopped; index++)
+        {
+            await cluster.StopNodeAsync(index);
+            await cluster.StartNodeAsync(index);
+        }
+
         var directories = cluster.Nodes.Select(node => cluster.GetService<NodeIdentity>(node.Index).Directory!.Path).ToList();
         IErasedCustomer[] customers = [Customer(Key), Customer(new string('k', 300) + EndOfLongKey)];
         await Task.WhenAll(customers.Select(customer => customer.RegisterAsync(Address)));

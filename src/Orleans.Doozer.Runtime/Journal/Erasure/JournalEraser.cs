@@ -1,11 +1,12 @@
 using Microsoft.Data.Sqlite;
 using Microsoft.Win32.SafeHandles;
+using SQLitePCL;
 
 namespace Orleans.Doozer.Runtime.Journal;
 
 /// <summary>
 /// Overwrites what deleted rows have left in the database, and then empties its write-ahead log (WAL). It runs in short steps
-/// between the writer's commits.
+/// between the writer's commits, after a verification, because a write into a damaged page could spread the damage.
 /// </summary>
 /// <remarks>Dispose it after SQLite's connection: closing any handle of the database releases SQLite's locks on it.</remarks>
 internal sealed class JournalEraser(
@@ -16,6 +17,8 @@ internal sealed class JournalEraser(
 
     private readonly SafeFileHandle _database = UnlockedFile.OpenReadWrite(Path.Combine(path, JournalDatabase.FileName));
     private Phase _phase;
+    private Task _verification = Task.CompletedTask;
+    private bool _hasMetDamage;
     private long _nextPage;
     private long _retryAtMs;
 
@@ -28,19 +31,32 @@ internal sealed class JournalEraser(
 
     public bool IsRunning => _phase != Phase.Idle;
 
-    /// <summary>Gets whether the last step found a reader in its way, and the next one should wait.</summary>
+    /// <summary>Gets whether the last step had to wait for a reader or for the verification.</summary>
     public bool IsPaused => Environment.TickCount64 < _retryAtMs;
 
     /// <summary>Continues the running pass, or starts one.</summary>
-    public void Step()
+    public void Step(Func<Task> verifyAsync)
     {
         if (_phase == Phase.Idle)
         {
             _phase = Phase.Pages;
             _nextPage = FirstPage;
+            _verification = verifyAsync();
         }
 
-        var hasProgressed = _phase == Phase.Pages ? TryZeroPages() : TryEmptyWal();
+        var hasProgressed = false;
+        try
+        {
+            hasProgressed = _verification.IsCompleted && (_phase == Phase.Pages ? TryZeroPages() : TryEmptyWal());
+        }
+        catch (SqliteException error) when (error.SqliteErrorCode == raw.SQLITE_CORRUPT && !_hasMetDamage)
+        {
+            // The verification reports the damage, and the node keeps serving backups. Only a repetition after its success
+            // stops the journal.
+            _hasMetDamage = true;
+            _verification = verifyAsync();
+        }
+
         if (!hasProgressed)
         {
             _retryAtMs = Environment.TickCount64 + RetryDelayMs;
@@ -59,6 +75,7 @@ internal sealed class JournalEraser(
 
         var unused = new UnusedBytes(_database, Path.Combine(path, JournalDatabase.FileName), pageBytes);
         var hasMore = unused.Zero(_nextPage, options.ErasePages);
+        _hasMetDamage = false;
         _nextPage += options.ErasePages;
         if (!hasMore)
         {

@@ -11,7 +11,8 @@ namespace Orleans.Doozer.Runtime.Journal;
 /// </summary>
 /// <remarks>
 /// The file must have all commits, and nothing may write it meanwhile. No used byte changes, so neither a reader nor a crash
-/// can observe the difference. A page that contradicts the format is reported instead of being written.
+/// can observe the difference. A page that contradicts the format is reported instead of being written. Like SQLite, it trusts
+/// the list of free pages.
 /// </remarks>
 internal sealed class UnusedBytes(SafeFileHandle file, string path, int pageBytes)
 {

@@ -23,6 +23,7 @@ internal sealed class JournalScrubber(
 
     // This is an object instead of a Lock because the thread calls Monitor.Wait on it.
     private readonly object _gate = new();
+    private readonly ConcurrentQueue<TaskCompletionSource> _awaited = new();
     private volatile bool _mustVerify;
     private volatile bool _isStopping;
     private volatile bool _isDamaged;
@@ -48,6 +49,15 @@ internal sealed class JournalScrubber(
             _mustVerify = true;
             Monitor.Pulse(_gate);
         }
+    }
+
+    /// <summary>Completes when a later verification has succeeded. Damage is reported as usual, and delays that.</summary>
+    public Task VerifyAsync()
+    {
+        var verified = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _awaited.Enqueue(verified);
+        RequestVerification();
+        return verified.Task;
     }
 
     /// <summary>Reports decided data that a read found damaged or missing.</summary>
@@ -172,6 +182,7 @@ internal sealed class JournalScrubber(
     private void Verify()
     {
         _mustVerify = false;
+        var covered = _awaited.Count;
         var error = FindError();
         if (error is not null && _failure is null)
         {
@@ -190,6 +201,11 @@ internal sealed class JournalScrubber(
         _isDamaged = false;
         _failure = null;
         _notice = null;
+        for (; covered > 0 && _awaited.TryDequeue(out var verified); covered--)
+        {
+            verified.SetResult();
+        }
+
         foreach (var store in _suspects.Keys)
         {
             if (_suspects.TryRemove(store, out var damage))

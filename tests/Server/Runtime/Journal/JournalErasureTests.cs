@@ -131,6 +131,34 @@ public sealed class JournalErasureTests : IDisposable
         Assert.Empty(FindSecret());
     }
 
+    [Fact]
+    public async Task Erasure_APageIsDamaged_SuspendsTheNodeInsteadOfStoppingIt()
+    {
+        const int pageBytes = 4096;
+        const int contentStartOffset = 5;
+        await using (var first = Open())
+        {
+            await first.Journal.AppendAsync(Other, Accept(1, batch: Fill("kept", 1_000)), Decided(1));
+            await first.Journal.AppendAsync(Purged, Accept(1, batch: Fill(Secret, 50_000)), Decided(1));
+            await first.Journal.SaveSnapshotAsync(Purged, new(1), [[1]], default);
+            await first.Journal.AppendAsync(Purged, Truncate(1) with { Erases = true });
+            Assert.True(await _erasures.WaitAsync(TestTimeout));
+        }
+
+        var path = Path.Combine(_directory.Path, JournalDatabase.FileName);
+        var bytes = await File.ReadAllBytesAsync(path);
+        var used = bytes.AsSpan().IndexOf("keptkept"u8) / pageBytes;
+        await using var open = Open();
+        using var file = UnlockedFile.OpenReadWrite(path);
+        await RandomAccess.WriteAsync(file, new byte[2], (used * pageBytes) + contentStartOffset);
+
+        await open.Journal.AppendAsync(Purged, Truncate(1) with { Erases = true });
+
+        await Wait.UntilAsync(() => open.Journal.Suspension is not null, "the verification finds the damage");
+        Assert.NotEmpty(DataFiles.Find(_directory.Path, "keptkept"));
+        Assert.Equal(0, _erasures.CurrentCount);
+    }
+
     private static byte[] Fill(string text, int length) =>
         Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat(text, length / text.Length + 1)))[..length];
 
@@ -139,6 +167,8 @@ public sealed class JournalErasureTests : IDisposable
     private OpenJournal Open() => new(_directory.Path, new()
     {
         ErasePages = 64,
+        LazyFlush = TimeSpan.FromMilliseconds(20),
+        VerifyDelay = TimeSpan.FromMilliseconds(20),
         Probe = step =>
         {
             if (step == JournalStep.AfterErasure)
