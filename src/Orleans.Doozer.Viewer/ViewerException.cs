@@ -24,6 +24,11 @@ internal sealed class ViewerException(int status, string code, string message) :
 
     public static ViewerException NotFound(string message) => new(StatusCodes.Status404NotFound, "notFound", message);
 
+    public static ViewerException NeedsForce(IEnumerable<string> refusals) => new(
+        StatusCodes.Status409Conflict,
+        "force",
+        $"nothing was restored: {string.Join("; ", refusals)}; to accept that, force the restore");
+
     public static ViewerException Conflict(string message) => new(StatusCodes.Status409Conflict, "conflict", message);
 
     public static ViewerException Forbidden(string code, string message) => new(StatusCodes.Status403Forbidden, code, message);

@@ -85,7 +85,7 @@ internal static class PageVerbs
             case ReadKind.Splits:
                 var position = await session.Reads.PositionAsync(read, session.Aborted);
                 return position.Error == DoozerErrorCode.None
-                    ? Answer(request, position, ToAnswer(session.Node.FindSplits(call.Path, new(call.Target))))
+                    ? Answer(request, position, ToAnswer(session.Node.FindSplits([call.Path], new(call.Target))))
                     : ToError(position);
             default:
                 return Answer(request, await session.Reads.PositionAsync(read, session.Aborted), new());

@@ -12,8 +12,8 @@ namespace Orleans.Doozer.KeyStore;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TransactionSplits(bool IsComplete, Revision? BeforeTransaction = null, string? CommonParent = null)
 {
-    /// <summary>Examines the rollback of a path to a revision.</summary>
-    public static TransactionSplits Find(History history, string path, Revision target)
+    /// <summary>Examines the rollback of one path, or of several together, to a revision.</summary>
+    public static TransactionSplits Find(History history, IReadOnlyList<string> paths, Revision target)
     {
         ArgumentNullException.ThrowIfNull(history);
         var end = history.LastTransactionEndBefore(target.Next);
@@ -31,7 +31,7 @@ public sealed record TransactionSplits(bool IsComplete, Revision? BeforeTransact
             changes.Add(record);
             if (!record.IsContinued)
             {
-                splits = changes.Count > 1 ? splits.Add(changes, path, target) : splits;
+                splits = changes.Count > 1 ? splits.Add(changes, paths, target) : splits;
                 changes.Clear();
             }
         }
@@ -58,22 +58,35 @@ public sealed record TransactionSplits(bool IsComplete, Revision? BeforeTransact
         return change.File.IsPersistent || change.Previous.IsPersistent;
     }
 
-    private TransactionSplits Add(List<HistoryRecord> transaction, string path, Revision target)
+    // Commands such as 'doozer encrypt' write the states of unrelated grains together, but no grain writes another's state.
+    private static bool IsOfAnotherGrain(string file, string path)
+    {
+        var owner = OrleansFiles.FindOwner(path) ?? OrleansFiles.FindOwner(DoozerPath.Combine(path, "state"));
+        return owner is not null && OrleansFiles.FindOwner(file) is { } other && other != owner;
+    }
+
+    private TransactionSplits Add(List<HistoryRecord> transaction, IReadOnlyList<string> paths, Revision target)
     {
         var data = transaction.FindAll(ChangesData);
-        var inside = data.FindAll(change => DoozerPath.IsAtOrBelow(change.Path, path));
+        var isInside = data.ToLookup(change => paths.Any(path => DoozerPath.IsAtOrBelow(change.Path, path)));
+        var inside = isInside[true].ToList();
         if (inside.Count == 0 || inside[^1].Revision <= target)
         {
             return this;
         }
 
-        var parent = CommonParent ?? path;
-        while (!data.TrueForAll(change => DoozerPath.IsAtOrBelow(change.Path, parent)))
+        var splits = this;
+        foreach (var change in isInside[false].Where(change => !paths.All(path => IsOfAnotherGrain(change.Path, path))))
         {
-            parent = DoozerPath.Parent(parent);
+            var parent = splits.CommonParent ?? paths[0];
+            while (!DoozerPath.IsAtOrBelow(change.Path, parent) || !paths.All(path => DoozerPath.IsAtOrBelow(path, parent)))
+            {
+                parent = DoozerPath.Parent(parent);
+            }
+
+            splits = splits with { CommonParent = parent };
         }
 
-        var splits = parent == path ? this : this with { CommonParent = parent };
         return inside[0].Revision > target ? splits : splits with { BeforeTransaction = new(transaction[0].Revision.Value - 1) };
     }
 }

@@ -23,6 +23,22 @@ internal sealed record RollbackRefusals(
         return paths.Count > NamedFiles ? $"{names} and {paths.Count - NamedFiles} more" : names;
     }
 
+    /// <summary>Lists the causes that concern transactions, which also apply to a restore of named files.</summary>
+    public static IEnumerable<string> ListSplits(string files, Revision target, Revision? beforeTransaction, string? commonParent)
+    {
+        if (beforeTransaction is { } before)
+        {
+            yield return $"revision {target} is inside a transaction, so only a part of that is undone; "
+                + $"revision {before} precedes all of it";
+        }
+
+        if (commonParent is { } parent)
+        {
+            yield return $"a transaction after revision {target} also changed files outside {files}, so only a part of that is "
+                + $"undone; {parent} contains all of them";
+        }
+    }
+
     /// <summary>Lists each cause with its remedy. A rollback that changes nothing has none.</summary>
     public IEnumerable<string> List()
     {
@@ -36,16 +52,9 @@ internal sealed record RollbackRefusals(
             yield return "/ contains every application's files; choose a smaller directory";
         }
 
-        if (BeforeTransaction is { } before)
+        foreach (var split in ListSplits(Path, Target, BeforeTransaction, CommonParent))
         {
-            yield return $"revision {Target} is inside a transaction, so only a part of that is undone; "
-                + $"revision {before} precedes all of it";
-        }
-
-        if (CommonParent is { } parent)
-        {
-            yield return $"a transaction after revision {Target} also changed files outside {Path}, so only a part of that is "
-                + $"undone; {parent} contains all of them";
+            yield return split;
         }
 
         if (Transactions > 1)

@@ -80,7 +80,7 @@ public interface IStoreNode
     internal Revision? FindLastPurged(string scope, Revision from);
 
     /// <summary>Finds the transactions of which the rollback of a path to a revision would undo only a part.</summary>
-    internal TransactionSplits FindSplits(string path, Revision target);
+    internal TransactionSplits FindSplits(IReadOnlyList<string> paths, Revision target);
 
     /// <summary>Lazily encodes a backup of a view that this node has returned, and verifies its checksum.</summary>
     internal IEnumerable<byte[]> EncodeBackup(StoreView view, Glob glob, bool withVersions) =>

@@ -154,7 +154,8 @@ internal sealed class StoreRequests(ReplicaHost host, StoreWatches watches, Repl
 
     public Revision? FindLastPurged(string scope, Revision from) => Machine.History.FindLastPurged(scope, from);
 
-    public TransactionSplits FindSplits(string path, Revision target) => TransactionSplits.Find(Machine.History, path, target);
+    public TransactionSplits FindSplits(IReadOnlyList<string> paths, Revision target) =>
+        TransactionSplits.Find(Machine.History, paths, target);
 
     public async Task<WatchReply> ScanAsync(WatchRequest request, Revision last, CancellationToken cancellationToken) =>
         await watches.Polls.ReadAsync(default, request, last, cancellationToken);

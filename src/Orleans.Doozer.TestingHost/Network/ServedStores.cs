@@ -41,7 +41,8 @@ internal sealed class ServedStores(TestReplica replica, WriteFaults writes) : IS
 
         public Revision? FindLastPurged(string scope, Revision from) => store.FindLastPurged(scope, from);
 
-        public TransactionSplits FindSplits(string path, Revision target) => store.FindSplits(path, target);
+        public TransactionSplits FindSplits(IReadOnlyList<string> paths, Revision target) =>
+            store.FindSplits(paths, target);
 
         public RequestId NewRequestId() => store.NewRequestId();
 

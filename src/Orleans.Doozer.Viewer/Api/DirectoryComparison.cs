@@ -69,7 +69,7 @@ internal sealed class DirectoryComparison
         var restored = plan.Changes.Where(static change => change.Target is not null).Select(static change => change.Path);
         var spellings = WriteChecks.DescribeOtherSpellings(
             context, view, [.. restored], isIgnored: file => DoozerPath.IsAtOrBelow(file, path));
-        var splits = serving.Store.FindSplits(path, from);
+        var splits = serving.Store.FindSplits([path], from);
         var before = splits.BeforeTransaction;
         if (!splits.IsComplete)
         {

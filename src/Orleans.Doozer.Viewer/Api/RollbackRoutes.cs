@@ -67,10 +67,7 @@ internal sealed class RollbackRoutes(ViewerNode node)
 
         if (body.Force != true && rollback.ListRefusals().ToList() is [_, ..] refusals)
         {
-            throw new ViewerException(
-                StatusCodes.Status409Conflict,
-                "force",
-                $"nothing was restored: {string.Join("; ", refusals)}; to accept that, force the restore");
+            throw ViewerException.NeedsForce(refusals);
         }
     }
 

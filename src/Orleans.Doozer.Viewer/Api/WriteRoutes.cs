@@ -214,12 +214,25 @@ internal sealed class WriteRoutes(ViewerNode node)
         if (body.Force != true)
         {
             WriteChecks.Require(context, view, changes.ConvertAll(ToFileChange));
+            RequireWholeTransactions(serving, changes, new(body.Revision));
         }
 
         // Deletions come first, so that a file can replace a directory, and the reverse.
         var ordered = changes.OrderBy(static change => change.Target is not null).ToList();
         await WriteAllAsync(
             context, serving, new([.. ordered.Select(change => change.Condition)], [.. ordered.Select(change => change.Write)], []));
+    }
+
+    private static void RequireWholeTransactions(ServingNode serving, List<RollbackChange> changes, Revision target)
+    {
+        var paths = changes.ConvertAll(static change => change.Path);
+        var splits = serving.Store.FindSplits(paths, target);
+        var refusals = RollbackRefusals.ListSplits(
+            RollbackRefusals.Name(paths), target, splits.BeforeTransaction, splits.CommonParent).ToList();
+        if (refusals.Count > 0)
+        {
+            throw ViewerException.NeedsForce(refusals);
+        }
     }
 
     private static FileChange ToFileChange(RollbackChange change) =>

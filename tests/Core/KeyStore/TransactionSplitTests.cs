@@ -42,7 +42,7 @@ public sealed class TransactionSplitTests
             {
                 foreach (var path in Scopes)
                 {
-                    var found = TransactionSplits.Find(machine.History, path, new(target));
+                    var found = TransactionSplits.Find(machine.History, [path], new(target));
                     var proved = Model([.. changes.Where(change => change.Revision >= oldest)], path, target);
 
                     Assert.Equal(proved, (found.BeforeTransaction?.Value, found.CommonParent));
@@ -51,6 +51,24 @@ public sealed class TransactionSplitTests
                 }
             }
         });
+    }
+
+    [Theory]
+    [InlineData(null, Grain)]
+    [InlineData(null, $"{Grain}/state")]
+    [InlineData("/grain/shop", "/grain/shop/Default")]
+    [InlineData("/bank", "/bank/ann", "/bank/eve")]
+    [InlineData(null, "/bank/ann", "/bank/bob")]
+    public void Find_TransactionsOfGrainsAndOfAccounts_AllowOneGrainOrAllAccounts(string? parent, params string[] paths)
+    {
+        var machine = NewMachine();
+        Apply(machine,
+        [
+            [($"{Grain}/state", Change.SetOne), ("/grain/shop/Other/cart%2F8/state", Change.SetOne)],
+            [("/bank/ann", Change.SetOne), ("/bank/bob", Change.SetOne)],
+        ]);
+
+        Assert.Equal(parent, TransactionSplits.Find(machine.History, paths, new(1)).CommonParent);
     }
 
     private static Gen<T> OneOf<T>(params T[] values) => Gen.Int[0, values.Length - 1].Select(index => values[index]);

@@ -141,7 +141,8 @@ internal sealed class SingleNodeStore : IStoreNode, IStoreNodes, IStoreInspector
 
     public Revision? FindLastPurged(string scope, Revision from) => _store.Node.FindLastPurged(scope, from);
 
-    public TransactionSplits FindSplits(string path, Revision target) => _store.Node.FindSplits(path, target);
+    public TransactionSplits FindSplits(IReadOnlyList<string> paths, Revision target) =>
+        _store.Node.FindSplits(paths, target);
 
     public ValueTask<bool> HasRoomAsync(DoozerTransaction transaction, long bytes) =>
         _store.Node.HasRoomAsync(transaction, bytes);

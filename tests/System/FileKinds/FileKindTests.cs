@@ -63,7 +63,7 @@ public sealed class FileKindTests(TwoClusters clusters) : IClassFixture<TwoClust
         ["POST /api/transaction"] = ("KCCRCKCK", cell => cell.PostAsync(
             "/api/transaction",
             new { changes = new[] { new { path = cell.Path, revision = cell.Before.Revision.Value, value = Cell.Next } } })),
-        ["POST /api/restore of the named file"] = ("KRRRCKCC", cell => RestoreAsync(cell, cell.First, cell.Before.Revision)),
+        ["POST /api/restore of the named file"] = ("KRRRCKCR", cell => RestoreAsync(cell, cell.First, cell.Before.Revision)),
         ["POST /api/restore of a deletion"] = ("KRRKKKRK", async cell =>
             await RestoreAsync(cell, await cell.DeleteAsync(), Revision.Missing)),
         ["POST /api/rollback"] = ("KRRRCKCR", cell =>

@@ -68,7 +68,7 @@ export function openRestore(app, path, revision, done) {
             throw error;
         }
         fill(note, h('p', { class: 'notice warning' }, visible(error.message)),
-            ['plaintext', 'spelling'].includes(error.code) && h('label', { class: 'override' }, override, 'Restore it anyway'));
+            ['plaintext', 'spelling', 'force'].includes(error.code) && h('label', { class: 'override' }, override, 'Restore it anyway'));
     }
 }
 
