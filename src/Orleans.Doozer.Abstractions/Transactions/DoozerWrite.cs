@@ -19,8 +19,8 @@ public enum WriteKind
 
     /// <summary>
     /// Adds the value to the file's value, and writes the sum. All three are 64-bit integers in decimal text, and a missing file
-    /// counts as 0. The file gets the write's lease, as with <see cref="Set"/>; the client's <c>Counter</c> keeps a deadline. The
-    /// store rejects it until all nodes support it.
+    /// counts as 0. The file keeps its lease or deadline, unless the write has one. The store rejects an addition until all nodes
+    /// support it.
     /// </summary>
     Add = 5,    // The TCP protocol uses 4 for Nop.
 }

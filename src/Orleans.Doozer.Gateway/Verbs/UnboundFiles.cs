@@ -11,9 +11,14 @@ internal static class UnboundFiles
         List<string>? paths = null;
         foreach (var write in writes)
         {
-            // Only the last write to a file counts.
+            if (write is { Kind: WriteKind.Add, Lease.IsNone: true })
+            {
+                continue;
+            }
+
+            // Only the last write that sets a file's lease counts.
             paths?.Remove(write.Path);
-            if (write is { Kind: WriteKind.Set or WriteKind.Add, Lease.IsNone: true } && IsHeld(write.Path, before))
+            if (write is { Kind: WriteKind.Set, Lease.IsNone: true } && IsHeld(write.Path, before))
             {
                 paths ??= [];
                 paths.Add(write.Path);

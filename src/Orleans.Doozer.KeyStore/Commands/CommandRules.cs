@@ -48,7 +48,8 @@ internal static class CommandRules
 
         var entry = FileTree.Find(view.Root, path, out var belowFile);
         var error = CheckTree(write, path, entry, belowFile);
-        if (error == DoozerErrorCode.None && write.Kind == WriteKind.Add)
+        var isAddition = write.Kind == WriteKind.Add;
+        if (error == DoozerErrorCode.None && isAddition)
         {
             // The values of control files are validated before they are proposed, when a sum is not known yet.
             var sum = CounterFile.TryAdd(entry.File.Exists ? entry.File.Value.Span : "0"u8, write.Value.Span);
@@ -74,12 +75,13 @@ internal static class CommandRules
 
         if (error == DoozerErrorCode.None)
         {
+            var lease = isAddition ? LeaseRules.AfterAddition(view, entry.File.Lease, write.Lease) : write.Lease;
             record = write.Kind == WriteKind.Delete
                 ? new FilelessRecord(DoozerEventKind.Delete, path, entry.File, revision, slot, stamp)
                 : new HistoryRecord(
                     DoozerEventKind.Set,
                     path,
-                    new(write.Value.Span, revision, write.Lease, stamp),
+                    new(write.Value.Span, revision, lease, stamp),
                     entry.File,
                     revision,
                     slot);

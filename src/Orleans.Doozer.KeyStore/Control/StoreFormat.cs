@@ -49,8 +49,14 @@ public static class StoreFormat
     /// </summary>
     public const int ExpiringFiles = Expiry.Format;
 
+    /// <summary>The first format in which a purge removes the name of a deleted child from the versions.</summary>
+    public const int PurgedNames = 8;
+
+    /// <summary>The first format in which a <see cref="WriteKind.Add"/> without a lease keeps the file's lease.</summary>
+    public const int AddKeepsLease = 8;
+
     /// <summary>The newest format that this version reads.</summary>
-    public const int Newest = ExpiringFiles;
+    public const int Newest = 8;
 
     /// <summary>The name of the file below <c>/ctl/node/ID</c>.</summary>
     public const string FileName = NodeFileNames.Format;

@@ -46,6 +46,13 @@ internal static class LeaseRules
         return isEarly ? DoozerErrorCode.BadLease : DoozerErrorCode.None;
     }
 
+    /// <summary>Returns a file's lease after an addition, which changes it only if the write names another.</summary>
+    public static LeaseId AfterAddition(StoreView view, LeaseId current, LeaseId written)
+    {
+        var keeps = written.IsNone && !current.IsNone && StoreFormat.Of(view) >= StoreFormat.AddKeepsLease;
+        return keeps ? current : written;
+    }
+
     private static DoozerErrorCode CheckGrant(StoreView view, DoozerWrite write, string path)
     {
         // Any other file in this directory would be a lease that can never be revoked.

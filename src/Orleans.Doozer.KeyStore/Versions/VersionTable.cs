@@ -43,7 +43,7 @@ internal sealed record VersionTable
         return update switch
         {
             VersionUpdate.Record record => table.Add(record.Change),
-            VersionUpdate.Purge purge => table.Remove(table.Index.Within(purge.Path)),
+            VersionUpdate.Purge purge => table.Remove(table.Index.Within(purge.Path)).DropEmpty(purge.Deleted),
             VersionUpdate.Configure configure =>
                 (table with { Rules = configure.Rules }).Configure(configure.List, new(configure.Revision, update.TimeMs)),
             VersionUpdate.ChangeRules change => (table with { Rules = change.Rules }).LimitTotal(),
@@ -193,6 +193,20 @@ internal sealed record VersionTable
         }
 
         return this with { Index = index };
+    }
+
+    private VersionTable DropEmpty(IEnumerable<string> children)
+    {
+        var table = this;
+        foreach (var path in children)
+        {
+            if (table.Index.Children.GetValueOrDefault(path) is { Changes.IsEmpty: true } child)
+            {
+                table = table.EvictFrom(child);
+            }
+        }
+
+        return table;
     }
 
     private static VersionIndex LimitChild(VersionIndex index, string path, long limit)

@@ -45,7 +45,7 @@ internal record VersionUpdate(long TimeMs)
         if (change.Path == ControlPaths.PurgedVersions)
         {
             var path = Encoding.UTF8.GetString(change.File.Value.Span);
-            return table.IsActive && DoozerPath.IsValid(path) ? new Purge(change.Stamp.TimeMs, path) : null;
+            return table.IsActive && DoozerPath.IsValid(path) ? PurgeOf(path, change.Stamp.TimeMs, view) : null;
         }
 
         if (table.IsActive && VersionRules.DependOn(change.Path))
@@ -77,11 +77,28 @@ internal record VersionUpdate(long TimeMs)
             : null;
     }
 
+    private static Purge PurgeOf(string path, long timeMs, StoreView view)
+    {
+        if (StoreFormat.Of(view) < StoreFormat.PurgedNames)
+        {
+            return new(timeMs, path, []);
+        }
+
+        var table = view.Versions.Table;
+        var children = table.List.Find(path) is { } directory && directory.Path != path
+            ? [directory.ChildOf(path)]
+            : table.Index.Children.Keys.Where(child => DoozerPath.IsAtOrBelow(child, path));
+        return new(timeMs, path, [.. children.Where(child => view.Stat(child).Revision == Revision.Missing)]);
+    }
+
     /// <summary>Records a change in a versioned directory.</summary>
     public sealed record Record(VersionedChange Change) : VersionUpdate(Change.TimeMs);
 
     /// <summary>Removes all changes at or below a path.</summary>
-    public sealed record Purge(long TimeMs, string Path) : VersionUpdate(TimeMs);
+    /// <param name="TimeMs">The store's time.</param>
+    /// <param name="Path">The purged path.</param>
+    /// <param name="Deleted">The affected children that no longer exist. Their names may be personal data too.</param>
+    public sealed record Purge(long TimeMs, string Path, IReadOnlyList<string> Deleted) : VersionUpdate(TimeMs);
 
     /// <summary>Replaces the directories and limits from a revision on.</summary>
     public sealed record Configure(long TimeMs, VersionList List, VersionRules Rules, Revision Revision) : VersionUpdate(TimeMs);

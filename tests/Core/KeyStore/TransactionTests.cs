@@ -131,6 +131,20 @@ public sealed class TransactionTests
         Assert.Equal(value, _machine.Current.Get(path).Value.Text());
     }
 
+    [Theory]
+    [InlineData(8, 0, 7)]
+    [InlineData(8, 9, 9)]
+    [InlineData(7, 0, 0)]
+    public void Add_ToAnEphemeralFile_KeepsItsLeaseFromFormat8(int format, long written, long expected)
+    {
+        _machine.Apply(Set("/ctl/node/A/format", $"{format}"), Set("/ctl/node/A/addr"));
+        Commit([], [Put(new LeaseId(7).Path, "1000"), Put(new LeaseId(9).Path, "1000"), Put("/n", "1") with { Lease = new(7) }], []);
+
+        Commit([], [Put("/n", "2") with { Kind = WriteKind.Add, Lease = new(written) }], []);
+
+        Assert.Equal(("3", expected), (_machine.Current.Get("/n").Value.Text(), _machine.Current.LeaseOf("/n").Value));
+    }
+
     /// <summary>The commands of one slot may change their own copy of the tree in place, which a rejected one must not.</summary>
     [Theory]
     [InlineData("/a", "/a/below")]

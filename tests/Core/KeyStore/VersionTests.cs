@@ -96,6 +96,8 @@ public sealed class VersionTests
             var command = random.Next(20) switch
             {
                 _ when i == 200 => Set(Format, "6"),
+                _ when i == 600 => Set(Format, "8"),
+                3 => Set(ControlPaths.PurgedVersions, path),
                 0 => Set(ControlPaths.VersionLimit, $"total={random.Next(16_000)} floor=2000"),
                 1 or 2 => Delete(ControlPaths.VersionLimit),
                 < 10 => Delete(path),
@@ -138,6 +140,26 @@ public sealed class VersionTests
         Assert.Throws<DoozerTooLateException>(() => Past("/config/a", first));
         Assert.Throws<DoozerTooLateException>(() => Past("/config/a/password", first));
         Assert.Equal("1", Past("/config/a/port", first).GetEntry("/config/a/port")!.Text);
+    }
+
+    [Theory]
+    [InlineData("/config/ann", "/config/ann", 8, false)]
+    [InlineData("/config/ann/mail", "/config/ann/mail", 8, false)]
+    [InlineData("/config/ann/mail", "/config/ann", 8, false)]
+    [InlineData("/config/ann/mail", "/config", 8, false)]
+    [InlineData("/config/ann/mail", "/", 8, false)]
+    [InlineData("/config/ann/mail", "/config/ann/other", 8, true)]
+    [InlineData("/config/ann/mail", "/config/ann", 7, true)]
+    public void Apply_PurgeOfADeletedChild_RemovesItsNameFromFormat8(string file, string purged, int format, bool isKept)
+    {
+        var existed = Apply(Set(Format, $"{format}"), Set("/config/bob/mail"), Set(file));
+
+        Apply(Delete(file), Set(ControlPaths.PurgedVersions, purged), Set(ControlPaths.PurgedVersions, "/other"));
+
+        Assert.Equal(isKept, _machine.CaptureAt(_machine.Applied).Bytes().AsSpan().IndexOf("/ann"u8) >= 0);
+        Assert.Equal("v", Past("/config/bob", existed).GetEntry("/config/bob/mail")!.Text);
+        var isUnknown = Record.Exception(() => Past(file, existed)) is DoozerTooLateException;
+        Assert.Equal(DoozerPath.IsAtOrBelow(file, purged), isUnknown);
     }
 
     [Theory]

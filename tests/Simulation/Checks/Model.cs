@@ -159,7 +159,7 @@ internal sealed class Model
             }
             else if (tree.Sum(write) is { } sum)
             {
-                Change(write with { Kind = WriteKind.Set, Value = Encoding.UTF8.GetBytes(sum) });
+                Change(write with { Kind = WriteKind.Set, Value = Encoding.UTF8.GetBytes(sum) }, tree.KeptLease(write));
             }
             else
             {
@@ -176,7 +176,7 @@ internal sealed class Model
         changes.ForEach(Add);
         return new(holds ? DoozerErrorCode.None : DoozerErrorCode.RevisionMismatch, new(Revision), false);
 
-        void Change(DoozerWrite write)
+        void Change(DoozerWrite write, LeaseId? kept = null)
         {
             var kind = write.Kind == WriteKind.Append ? WriteKind.Set : write.Kind;
             var value = kind == WriteKind.Set ? Encoding.UTF8.GetString(write.Value.Span) : "";
@@ -192,7 +192,7 @@ internal sealed class Model
             if (kind != WriteKind.Nop)
             {
                 var lease = Expiry.Contains(write.Lease) ? Expiry.Resolve(write.Lease, _timeMs) : write.Lease;
-                tree.Put(write.Path, kind == WriteKind.Set ? new(change.Revision, value, lease) : null);
+                tree.Put(write.Path, kind == WriteKind.Set ? new(change.Revision, value, kept ?? lease) : null);
             }
         }
     }

@@ -98,6 +98,10 @@ internal sealed class ModelTree
         };
     }
 
+    /// <summary>Returns the lease that an addition leaves on its file, or null if the write decides it.</summary>
+    public LeaseId? KeptLease(DoozerWrite addition) =>
+        addition.Lease.IsNone && StoreFormat() >= 8 ? Get(addition.Path)?.Lease : null;
+
     /// <summary>Returns the value that an addition writes, or null if it is rejected.</summary>
     public string? Sum(DoozerWrite addition)
     {
