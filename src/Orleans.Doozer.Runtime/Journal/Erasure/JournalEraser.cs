@@ -100,7 +100,7 @@ internal sealed class JournalEraser(
         }
 
         _phase = Phase.Idle;
-        options.Probe?.Invoke(JournalStep.AfterErasure);
+        options.Erased?.Invoke();
         return true;
     }
 }

@@ -169,12 +169,6 @@ public sealed class JournalErasureTests : IDisposable
         ErasePages = 64,
         LazyFlush = TimeSpan.FromMilliseconds(20),
         VerifyDelay = TimeSpan.FromMilliseconds(20),
-        Probe = step =>
-        {
-            if (step == JournalStep.AfterErasure)
-            {
-                _erasures.Release();
-            }
-        },
+        Erased = () => _erasures.Release(),
     });
 }
