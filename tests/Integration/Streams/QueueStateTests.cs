@@ -271,8 +271,8 @@ public sealed class QueueStateTests
     [Theory]
     [InlineData(true, "", 1)]
     [InlineData(true, ".again", 9)]
-    [InlineData(false, "", 9)]
-    public void Batch_IsRewritten_KeepsItsTokenUnlessItIsQueuedAgain(bool isEncrypted, string suffix, long token)
+    [InlineData(false, "", 1)]
+    public void Batch_IsRewritten_KeepsItsTokenUnlessItHasAnotherName(bool isEncrypted, string suffix, long token)
     {
         var file = Next();
         var value = ValueCodec.Create(Keys).Encode("", file.Value, compress: false, isEncrypted);
