@@ -122,7 +122,7 @@ internal sealed class BackupWriter(VerbContext context, DoozerUri uri, bool need
     private async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadChunksAsync(
         string store, Session session, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var copy = new SnapshotReader(session, "/**", context.Options.Revision) { WithVersions = true };
+        var copy = new SnapshotReader(session, "/**", context.Options.Revision) { WithVersions = true, IsCopy = true };
         long shown = context.Console.Time.GetTimestamp();
         long bytes = 0;
         await foreach (ByteString chunk in copy.ReadChunksAsync(cancellationToken))

@@ -43,7 +43,7 @@ internal sealed class RollbackReader(Session session, string path, SavedRollback
         }
     }
 
-    /// <summary>Asks the node which transactions the rollback to a revision would split.</summary>
+    /// <summary>Asks the node which transactions the rollback to a revision would split, and which secrets it exposes.</summary>
     internal async Task<ReadAnswer> FindSplitsAsync(long revision, CancellationToken cancellationToken)
     {
         var call = new ReadCall { Kind = ReadKind.Splits, Path = path, Target = revision };

@@ -20,6 +20,9 @@ internal sealed class SnapshotReader(Session session, string glob, long revision
     /// <summary>Whether a snapshot of all files includes the versions. <see cref="ReadFilesAsync"/> cannot read those.</summary>
     internal bool WithVersions { get; init; }
 
+    /// <summary>Whether the node refuses a revision at which the files have only a part of a transaction.</summary>
+    internal bool IsCopy { get; init; }
+
     /// <summary>Streams the chunks. Their concatenation is a backup file.</summary>
     internal async IAsyncEnumerable<ByteString> ReadChunksAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -76,6 +79,11 @@ internal sealed class SnapshotReader(Session session, string glob, long revision
         if (WithVersions)
         {
             request.Versions = true;
+        }
+
+        if (IsCopy)
+        {
+            request.WholeTransactions = true;
         }
 
         if (at != DoozerRevision.Current)

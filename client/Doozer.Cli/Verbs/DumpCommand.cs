@@ -39,7 +39,7 @@ internal sealed class DumpCommand : Verb
         bool isEmpty;
         try
         {
-            var snapshot = new SnapshotReader(session, context.Path, context.Options.Revision);
+            var snapshot = new SnapshotReader(session, context.Path, context.Options.Revision) { IsCopy = true };
             isEmpty = await PrintAsync(context, snapshot.ReadFilesAsync(cancellationToken), cancellationToken);
         }
         catch (ServerErrorException exception) when (exception.Code == ServerError.UnknownVerb)

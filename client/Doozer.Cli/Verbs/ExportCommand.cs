@@ -37,7 +37,7 @@ internal sealed class ExportCommand : Verb
         using Session session = await context.OpenSessionAsync(cancellationToken);
         var files = new List<TreeFile>();
         var omitted = new OmittedFiles();
-        var snapshot = new SnapshotReader(session, DoozerPath.Combine(directory, "**"), context.Options.Revision);
+        var snapshot = new SnapshotReader(session, DoozerPath.Combine(directory, "**"), context.Options.Revision) { IsCopy = true };
         await foreach (SnapshotFile file in snapshot.ReadFilesAsync(cancellationToken))
         {
             omitted.Add(file.Path, file.Value.Span, file.Lease);

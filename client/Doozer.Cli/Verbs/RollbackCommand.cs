@@ -97,7 +97,11 @@ internal sealed class RollbackCommand : Verb
 
         IReadOnlyList<DoozerTransaction> transactions = plan.ToTransactions(await session.GetBytesMaxAsync(cancellationToken));
         string? parent = splits.CommonParent.Length > 0 ? ServerError.Printable(splits.CommonParent) : null;
-        await CheckAsync(context, session, new(path, new(to), plan, transactions.Count, before, parent), cancellationToken);
+        var refusals = new RollbackRefusals(path, new(to), plan, transactions.Count, before, parent)
+        {
+            DeletedSecrets = splits.Names.ToHashSet(StringComparer.Ordinal),
+        };
+        await CheckAsync(context, session, refusals, cancellationToken);
         if (context.Get(DryRun))
         {
             Print(context.Output, plan.Changes);

@@ -12,6 +12,9 @@ namespace Orleans.Doozer.Gateway.Verbs;
 /// <summary>Handles READ, which offers the same paged reads that Orleans clients use.</summary>
 internal static class PageVerbs
 {
+    // One name suffices for a refusal, and this many of the longest paths fit into a response.
+    private const int SecretsMax = 200;
+
     /// <summary>Returns whether a READ is served from the local replica.</summary>
     public static bool IsLocal(ClientRequest request) =>
         CallBody.TryRead(request, ReadCall.Parser, out var call, out _)
@@ -85,7 +88,7 @@ internal static class PageVerbs
             case ReadKind.Splits:
                 var position = await session.Reads.PositionAsync(read, session.Aborted);
                 return position.Error == DoozerErrorCode.None
-                    ? Answer(request, position, ToAnswer(session.Node.FindSplits([call.Path], new(call.Target))))
+                    ? Answer(request, position, ExamineRollback(session, call.Path, new(call.Target)))
                     : ToError(position);
             default:
                 return Answer(request, await session.Reads.PositionAsync(read, session.Aborted), new());
@@ -157,12 +160,19 @@ internal static class PageVerbs
         return answer;
     }
 
-    private static ReadAnswer ToAnswer(TransactionSplits splits) => new()
+    private static ReadAnswer ExamineRollback(Session session, string path, Revision target)
     {
-        Complete = splits.IsComplete,
-        BeforeTransaction = splits.BeforeTransaction?.Value ?? 0,
-        CommonParent = splits.CommonParent ?? "",
-    };
+        var splits = TransactionSplits.Find(session.Node.History, [path], target);
+        var secrets = DeletedSecrets.Find(session.Node.History, session.Node.Current, [path], target)
+            .Where(file => session.Principal.AuthorizeRead(file) is null);
+        return new()
+        {
+            Complete = splits.IsComplete,
+            BeforeTransaction = splits.BeforeTransaction?.Value ?? 0,
+            CommonParent = splits.CommonParent ?? "",
+            Names = { secrets.Take(SecretsMax) },
+        };
+    }
 
     private static ReadAnswer ToAnswer(DoozerEntry[] files, bool more)
     {

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Google.Protobuf;
 using Orleans.Doozer.Gateway.Connections;
 using Orleans.Doozer.Gateway.Protocol;
+using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Runtime.Access;
@@ -107,6 +108,14 @@ internal static class ReadVerbs
         }
 
         var (chunk, revision) = await request.Session.Snapshot.ReadAsync(request, glob, request.Session.Aborted);
+        if (request.Message is { WholeTransactions: true, Offset: 0 }
+            && TransactionSplits.FindBeforePartialCopy(request.Session.Node.History, glob, revision) is { } before)
+        {
+            return ErrorResponses.Other(
+                $"revision {revision} is inside a transaction, so the copy would have only a part of that; "
+                + $"use revision {before}, which precedes all of it");
+        }
+
         return chunk is null
             ? ErrorResponses.Of(DoozerErrorCode.Range)
             : new() { Rev = revision.Value, Value = UnsafeByteOperations.UnsafeWrap(chunk) };

@@ -40,6 +40,39 @@ public sealed record TransactionSplits(bool IsComplete, Revision? BeforeTransact
     }
 
     /// <summary>
+    /// Returns the revision before the transaction of which a copy of some files at a revision has only a part, or null if the
+    /// history shows none. Unlike a rollback, a copy includes events and the providers' records.
+    /// </summary>
+    public static Revision? FindBeforePartialCopy(History history, Glob files, Revision revision)
+    {
+        ArgumentNullException.ThrowIfNull(history);
+        ArgumentNullException.ThrowIfNull(files);
+        var before = history.LastTransactionEndBefore(revision.Next);
+        if (before == revision || before == default)
+        {
+            return null;
+        }
+
+        var hasPart = false;
+        foreach (var record in history.RecordsFrom(before.Next))
+        {
+            var isCopied = record.Kind != DoozerEventKind.Nop && files.IsMatch(record.Path);
+            if (isCopied && record.Revision > revision)
+            {
+                return hasPart ? before : null;
+            }
+
+            hasPart |= isCopied;
+            if (!record.IsContinued)
+            {
+                break;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>
     /// Determines whether a change belongs to an application's data. No rollback restores an ephemeral file, so a transaction
     /// is not split by leaving one alone.
     /// </summary>

@@ -16,6 +16,9 @@ internal sealed record RollbackRefusals(
     /// <summary>The number of files that a message names.</summary>
     public const int NamedFiles = 5;
 
+    /// <summary>Gets the files that were plaintext at the target, and were encrypted when they were deleted.</summary>
+    public required IReadOnlySet<string> DeletedSecrets { get; init; }
+
     /// <summary>Names the first of some files, and counts the others.</summary>
     public static string Name(IReadOnlyList<string> paths)
     {
@@ -38,6 +41,10 @@ internal sealed record RollbackRefusals(
                 + $"undone; {parent} contains all of them";
         }
     }
+
+    /// <summary>Describes the restore of files to their plaintext.</summary>
+    public static string DescribeExposure(IReadOnlyList<string> paths) =>
+        $"the encrypted value of {Name(paths)} returns to plaintext; choose a later target, or run 'doozer encrypt' afterward";
 
     /// <summary>Lists each cause with its remedy. A rollback that changes nothing has none.</summary>
     public IEnumerable<string> List()
@@ -69,10 +76,10 @@ internal sealed record RollbackRefusals(
             yield return $"{blocked} cannot be restored, because an ephemeral file is in its place; wait until that is gone";
         }
 
-        if (Plan.Changes.Where(change => change.RestoresPlaintext).Select(change => change.Path).ToList() is [_, ..] exposed)
+        var exposing = Plan.Changes.Where(change => change.RestoresPlaintext || DeletedSecrets.Contains(change.Path));
+        if (exposing.Select(change => change.Path).ToList() is [_, ..] exposed)
         {
-            yield return $"the encrypted value of {Name(exposed)} returns to plaintext; "
-                + "choose a later target, or run 'doozer encrypt' afterward";
+            yield return DescribeExposure(exposed);
         }
     }
 }

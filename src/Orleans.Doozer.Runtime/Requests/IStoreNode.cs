@@ -32,6 +32,9 @@ public interface IStoreNode
     /// <summary>Gets this node's local status, which is available without a quorum and before the node has joined.</summary>
     NodeStatus Status { get; }
 
+    /// <summary>Gets the retained changes, including purged ones. Any thread may read them.</summary>
+    internal History History { get; }
+
     /// <summary>Gets the watch streams, each of which multiplexes the watches of one client.</summary>
     internal WatchStreams Streams { get; }
 
@@ -78,9 +81,6 @@ public interface IStoreNode
     /// Returns the last purged change from a revision on that may lie at or below a path, or null if there is none.
     /// </summary>
     internal Revision? FindLastPurged(string scope, Revision from);
-
-    /// <summary>Finds the transactions of which the rollback of a path to a revision would undo only a part.</summary>
-    internal TransactionSplits FindSplits(IReadOnlyList<string> paths, Revision target);
 
     /// <summary>Lazily encodes a backup of a view that this node has returned, and verifies its checksum.</summary>
     internal IEnumerable<byte[]> EncodeBackup(StoreView view, Glob glob, bool withVersions) =>

@@ -154,8 +154,7 @@ internal sealed class StoreRequests(ReplicaHost host, StoreWatches watches, Repl
 
     public Revision? FindLastPurged(string scope, Revision from) => Machine.History.FindLastPurged(scope, from);
 
-    public TransactionSplits FindSplits(IReadOnlyList<string> paths, Revision target) =>
-        TransactionSplits.Find(Machine.History, paths, target);
+    public History History => Machine.History;
 
     public async Task<WatchReply> ScanAsync(WatchRequest request, Revision last, CancellationToken cancellationToken) =>
         await watches.Polls.ReadAsync(default, request, last, cancellationToken);

@@ -41,8 +41,7 @@ internal sealed class ServedStores(TestReplica replica, WriteFaults writes) : IS
 
         public Revision? FindLastPurged(string scope, Revision from) => store.FindLastPurged(scope, from);
 
-        public TransactionSplits FindSplits(IReadOnlyList<string> paths, Revision target) =>
-            store.FindSplits(paths, target);
+        public History History => store.History;
 
         public RequestId NewRequestId() => store.NewRequestId();
 

@@ -35,6 +35,9 @@ internal sealed class DirectoryComparison
 
     public required TransactionSplits Splits { get; init; }
 
+    /// <summary>Gets the <see cref="DeletedSecrets"/>.</summary>
+    public required IReadOnlySet<string> Secrets { get; init; }
+
     /// <summary>Gets a description of each restored setting that has another spelling outside the path.</summary>
     public required IReadOnlyList<string> OtherSpellings { get; init; }
 
@@ -69,7 +72,7 @@ internal sealed class DirectoryComparison
         var restored = plan.Changes.Where(static change => change.Target is not null).Select(static change => change.Path);
         var spellings = WriteChecks.DescribeOtherSpellings(
             context, view, [.. restored], isIgnored: file => DoozerPath.IsAtOrBelow(file, path));
-        var splits = serving.Store.FindSplits([path], from);
+        var splits = TransactionSplits.Find(serving.Store.History, [path], from);
         var before = splits.BeforeTransaction;
         if (!splits.IsComplete)
         {
@@ -88,6 +91,7 @@ internal sealed class DirectoryComparison
                 && new StoreVersions(view).WouldEvict(path, from, plan.Changes.Select(static change => change.Path)),
             BeforeTransaction = before,
             Splits = splits,
+            Secrets = DeletedSecrets.Find(serving.Store.History, view, [path], from).ToHashSet(StringComparer.Ordinal),
             OtherSpellings = [.. spellings],
         };
     }
@@ -98,7 +102,10 @@ internal sealed class DirectoryComparison
     /// <summary>Lists the reasons for which the rollback must be forced.</summary>
     public IEnumerable<string> ListRefusals()
     {
-        var refusals = new RollbackRefusals(Path, From, Plan, Transactions.Count, Splits.BeforeTransaction, Splits.CommonParent);
+        var refusals = new RollbackRefusals(Path, From, Plan, Transactions.Count, Splits.BeforeTransaction, Splits.CommonParent)
+        {
+            DeletedSecrets = Secrets,
+        };
         var listed = refusals.List().Concat(OtherSpellings.Take(RollbackRefusals.NamedFiles));
         return OtherSpellings.Count > RollbackRefusals.NamedFiles
             ? listed.Append($"{OtherSpellings.Count} settings in total are stored under another spelling")

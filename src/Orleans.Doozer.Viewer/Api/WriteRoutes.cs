@@ -214,7 +214,7 @@ internal sealed class WriteRoutes(ViewerNode node)
         if (body.Force != true)
         {
             WriteChecks.Require(context, view, changes.ConvertAll(ToFileChange));
-            RequireWholeTransactions(serving, changes, new(body.Revision));
+            RequireSafeRestore(serving, view, changes, new(body.Revision));
         }
 
         // Deletions come first, so that a file can replace a directory, and the reverse.
@@ -223,12 +223,17 @@ internal sealed class WriteRoutes(ViewerNode node)
             context, serving, new([.. ordered.Select(change => change.Condition)], [.. ordered.Select(change => change.Write)], []));
     }
 
-    private static void RequireWholeTransactions(ServingNode serving, List<RollbackChange> changes, Revision target)
+    private static void RequireSafeRestore(ServingNode serving, StoreView view, List<RollbackChange> changes, Revision target)
     {
         var paths = changes.ConvertAll(static change => change.Path);
-        var splits = serving.Store.FindSplits(paths, target);
+        var splits = TransactionSplits.Find(serving.Store.History, paths, target);
         var refusals = RollbackRefusals.ListSplits(
             RollbackRefusals.Name(paths), target, splits.BeforeTransaction, splits.CommonParent).ToList();
+        if (DeletedSecrets.Find(serving.Store.History, view, paths, target).Intersect(paths).ToList() is [_, ..] exposed)
+        {
+            refusals.Add(RollbackRefusals.DescribeExposure(exposed));
+        }
+
         if (refusals.Count > 0)
         {
             throw ViewerException.NeedsForce(refusals);

@@ -69,6 +69,23 @@ public sealed class RollbackTests : IAsyncLifetime
         Assert.Equal("1", Store.Current.GetEntry("/config/ann/name")!.Text);
     }
 
+    [Theory]
+    [InlineData("backup -", 1, true)]
+    [InlineData("backup -", 2, false)]
+    [InlineData("dump /config/*/sum", 1, true)]
+    [InlineData("dump /config/ann/*", 1, false)]
+    [InlineData("export /config", 0, false)]
+    [InlineData("export /config", 1, true)]
+    public async Task Copy_AtAnEarlierRevision_HasNoPartialTransaction(string command, int offset, bool isRefused)
+    {
+        long before = await TransferAsync();
+
+        CommandResult result = await RunAsync(["-r", $"{before + offset}", .. command.Split(' ')]);
+
+        Assert.Equal((isRefused ? 2 : 0, isRefused), (result.ExitCode, result.Output.Length == 0));
+        Assert.Equal(isRefused, result.Error.Contains($"use revision {before}", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task Rollback_TargetSeemsInsideATransactionThatLeftTheHistory_OnlyWarns()
     {

@@ -53,6 +53,28 @@ public sealed class TransactionSplitTests
         });
     }
 
+    [Fact]
+    public void FindBeforePartialCopy_GeneratedTransactions_ReportsExactlyThoseWithFilesOnBothSides()
+    {
+        var file = Gen.Frequency((3, OneOf(Data)), (1, OneOf(Bookkeeping)));
+        Gen.Select(file, Gen.Enum<Change>()).Array[1, 4].Array[1, 5].Seeded().Sample(log =>
+        {
+            var machine = NewMachine();
+            var changes = Apply(machine, log);
+            foreach (var last in changes)
+            {
+                foreach (var files in Scopes.Select(path => Glob.Parse(DoozerPath.Combine(path, "**"))))
+                {
+                    var transaction = changes.FindAll(change => change.Transaction == last.Transaction);
+                    var sides = transaction.Where(change => files.IsMatch(change.Path)).GroupBy(change => change.Revision > last.Revision);
+                    long? expected = sides.Count() == 2 ? transaction[0].Revision - 1 : null;
+
+                    Assert.Equal(expected, TransactionSplits.FindBeforePartialCopy(machine.History, files, new(last.Revision))?.Value);
+                }
+            }
+        });
+    }
+
     [Theory]
     [InlineData(null, Grain)]
     [InlineData(null, $"{Grain}/state")]

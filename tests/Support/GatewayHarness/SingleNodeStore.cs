@@ -141,8 +141,7 @@ internal sealed class SingleNodeStore : IStoreNode, IStoreNodes, IStoreInspector
 
     public Revision? FindLastPurged(string scope, Revision from) => _store.Node.FindLastPurged(scope, from);
 
-    public TransactionSplits FindSplits(IReadOnlyList<string> paths, Revision target) =>
-        _store.Node.FindSplits(paths, target);
+    public History History => _store.Node.History;
 
     public ValueTask<bool> HasRoomAsync(DoozerTransaction transaction, long bytes) =>
         _store.Node.HasRoomAsync(transaction, bytes);

@@ -39,8 +39,10 @@ internal sealed class Cell
         var storage = OrleansFiles.StorageDirectory(clusters.Service, _storage);
         _grain = GrainId.Create("account", $"{number}-a");
         Path = OrleansFiles.StateFile(storage, $"{_grain}", StateName);
-        _partner = OrleansFiles.StateFile(storage, $"account/{number}-b", StateName);
-        Glob = $"{storage}/account%2F{number}-?/*";
+
+        // This is no state, because the repair of one grain need not include another grain.
+        _partner = $"{storage}/account%2F{number}-b/ledger/{StateName}";
+        Glob = $"{storage}/account%2F{number}-?/**";
     }
 
     public TwoClusters Clusters { get; }
@@ -157,6 +159,18 @@ internal sealed class Cell
         Messages.Append(await response.Content.ReadAsStringAsync());
         Assert.True(response.StatusCode < HttpStatusCode.InternalServerError, $"{Messages}");
         _isRefused = !response.IsSuccessStatusCode;
+    }
+
+    public async Task AddAsync()
+    {
+        try
+        {
+            await Client.CommitAsync(new([], [new(WriteKind.Add, Path, "1"u8.ToArray())], []));
+        }
+        catch (DoozerException exception) when (exception.Code == DoozerErrorCode.BadCounter)
+        {
+            _isRefused = true;
+        }
     }
 
     public async Task AddAsync(Counter counter)

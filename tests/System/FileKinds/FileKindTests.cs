@@ -54,6 +54,11 @@ public sealed class FileKindTests(TwoClusters clusters) : IClassFixture<TwoClust
         ["doozer rollback"] = ("KRRRCKCR", cell => cell.RunAsync("rollback", cell.Directory, "--to", $"{cell.First}")),
         ["doozer rollback of a deletion"] = ("KGGKKKGK", async cell =>
             await cell.RunAsync("rollback", cell.Directory, "--to", $"{await cell.DeleteAsync()}")),
+        ["doozer rollback past a deletion"] = ("KCCRCKCR", async cell =>
+        {
+            await cell.DeleteAsync();
+            await cell.RunAsync("rollback", cell.Directory, "--to", $"{cell.First}");
+        }),
 
         ["PUT /api/file"] = ("KCCRCKCK", cell => PutAsync(cell, edit: false)),
         ["PUT /api/file as an edit"] = ("KKKRCKCK", cell => PutAsync(cell, edit: true)),
@@ -70,8 +75,19 @@ public sealed class FileKindTests(TwoClusters clusters) : IClassFixture<TwoClust
             cell.PostAsync("/api/rollback", new { path = cell.Directory, revision = cell.First.Value })),
         ["POST /api/rollback of a deletion"] = ("KGGKKKGK", async cell =>
             await cell.PostAsync("/api/rollback", new { path = cell.Directory, revision = (await cell.DeleteAsync()).Value })),
+        ["POST /api/restore past a deletion"] = ("KCCRCKCR", async cell =>
+        {
+            await cell.DeleteAsync();
+            await RestoreAsync(cell, cell.First, Revision.Missing);
+        }),
+        ["POST /api/rollback past a deletion"] = ("KCCRCKCR", async cell =>
+        {
+            await cell.DeleteAsync();
+            await cell.PostAsync("/api/rollback", new { path = cell.Directory, revision = cell.First.Value });
+        }),
 
         ["IDoozer.SetAsync"] = ("KCCCCKCK", cell => cell.Client.SetAsync(cell.Path, Cell.Next, cell.Before.Revision)),
+        ["WriteKind.Add"] = ("KKKRRKRK", cell => cell.AddAsync()),
         ["Counter"] = ("KKKRRKRK", cell => cell.AddAsync(new(cell.Client, cell.Path))),
         ["Counter with a TTL"] = ("KKKRRKRK", cell => cell.AddAsync(new(cell.Client, cell.Path, TimeSpan.FromDays(1)))),
         ["Counter through a wrapper"] = ("KKKRRKRK", cell => cell.AddAsync(new(Wrapper.Of(cell.Client), cell.Path))),
