@@ -84,7 +84,7 @@ public sealed class StreamTests(Browser browser, SharedWritableNode node)
         });
         var dialog = Expect(page.GetByRole(AriaRole.Dialog));
         await page.Button("Retry failed").ClickAsync();
-        await dialog.ToContainTextAsync("A retried batch is a new event");
+        await dialog.ToContainTextAsync("has no list of the subscribers that handled it");
 
         await page.GetByTestId("agree").ClickAsync();
         await dialog.ToContainTextAsync("Retrying...");
