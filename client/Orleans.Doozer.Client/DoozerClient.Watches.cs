@@ -6,6 +6,8 @@ namespace Orleans.Doozer;
 /// <content>Watches, and where they start.</content>
 public sealed partial class DoozerClient
 {
+    internal HistoryReader History { get; }
+
     /// <inheritdoc/>
     public async Task<DoozerEvent> WaitAsync(string glob, Revision from, CancellationToken cancellationToken = default)
     {
@@ -66,6 +68,12 @@ public sealed partial class DoozerClient
             }
         }
     }
+
+    /// <summary>Reads the store's revision together with its cluster's ID.</summary>
+    internal Task<ReadStatus> ReadStatusAsync(DoozerRead read, CancellationToken cancellationToken) =>
+        _caller.ReadAsync(
+            read, read, static (channel, request, token) => channel.Position(request, token), static status => status,
+            cancellationToken, operation: nameof(RevisionAsync));
 
     private async IAsyncEnumerable<DoozerEvent> ReadEventsAsync(
         Glob glob, Func<CancellationToken, ValueTask<WatchStart>> findStart,

@@ -78,7 +78,9 @@ public sealed partial class DoozerClient : IDoozer, ILockStore, IAsyncDisposable
         connection.GetLatestRevision = () => _storeState.Revision;
         var retryPolicy = new RetryPolicy(_options, connection, _time);
         _caller = new StoreCaller(transport, _options, connection, retryPolicy, _starts, _storeState, _time);
-        _watches = new Watches(_options, retryPolicy, new NodePicker(transport, _caller, retryPolicy));
+        var nodes = new NodePicker(transport, _caller, retryPolicy);
+        _watches = new Watches(_options, retryPolicy, nodes);
+        History = new HistoryReader(_options, retryPolicy, nodes);
         _releaseTimeout = new(_time);
         _lease = new SharedLease(TakeSharedLeaseAsync, _releaseTimeout);
         if (connection.ClientPorts is { } ports)
@@ -505,11 +507,6 @@ public sealed partial class DoozerClient : IDoozer, ILockStore, IAsyncDisposable
         Volatile.Write(ref _renewedAt, sent);
         return lease;
     }
-
-    private Task<ReadStatus> ReadStatusAsync(DoozerRead read, CancellationToken cancellationToken) =>
-        _caller.ReadAsync(
-            read, read, static (channel, request, token) => channel.Position(request, token), static status => status,
-            cancellationToken, operation: nameof(RevisionAsync));
 
     private async Task<Revision> WriteAsync(
         WriteKind kind, string path, ReadOnlyMemory<byte> value, Revision expected, CancellationToken cancellationToken)

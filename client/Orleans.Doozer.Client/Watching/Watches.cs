@@ -158,7 +158,8 @@ internal sealed class Watches(DoozerClientOptions options, RetryPolicy retryPoli
         }
     }
 
-    private static void ThrowUnlessRetryable(DoozerErrorCode? error, string? detail, string? node, HashSet<string> refused)
+    /// <summary>Throws a rejection unless another node may accept the request.</summary>
+    public static void ThrowUnlessRetryable(DoozerErrorCode? error, string? detail, string? node, HashSet<string> refused)
     {
         switch (error)
         {
@@ -171,7 +172,8 @@ internal sealed class Watches(DoozerClientOptions options, RetryPolicy retryPoli
         }
     }
 
-    private static async Task<WatchReply?> PollOnceAsync(
+    /// <summary>Sends one poll, and returns null if the node does not answer.</summary>
+    public static async Task<WatchReply?> PollOnceAsync(
         WatchNode node, WatchRequest request, CancellationToken cancellationToken)
     {
         try

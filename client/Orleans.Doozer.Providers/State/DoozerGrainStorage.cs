@@ -36,6 +36,9 @@ internal sealed class DoozerGrainStorage(
     /// <summary>Gets whether every write is read back. The first of a type can lack the class that cannot be read.</summary>
     public bool ReadsBackEveryWrite { get; init; }
 
+    /// <summary>Gets the unique keys of this storage's states. The silo adds them before it activates any grain.</summary>
+    public List<UniqueKey> UniqueKeys { get; } = [];
+
     public IDoozer Doozer => doozer;
 
     public StateFiles Files => files;
@@ -87,6 +90,9 @@ internal sealed class DoozerGrainStorage(
         return MayCompress(encrypt) && !(maySkip && Gzip.SeemsDense(plain));
     }
 
+    /// <summary>Returns the state that a grain would get from some decoded bytes.</summary>
+    public T Deserialize<T>(ReadOnlyMemory<byte> plain) => serializer.Deserialize<T>(plain) ?? New<T>();
+
     public string PathOf(GrainId grain, string stateName) => files.Of(grain, stateName);
 
     public void Attach(IGrainContext activation, string stateName, IJointState state) => Joint.Add(activation, stateName, state);
@@ -136,8 +142,9 @@ internal sealed class DoozerGrainStorage(
         }
         else
         {
-            grainState.State = Deserialize<T>(stateName, grainId, file, out var known) ?? New<T>();
+            grainState.State = Deserialize<T>(stateName, grainId, file, out var known);
             IssuedEtags.IssueAfterRead(grainState, file.Revision, known);
+            RememberKeys(stateName, grainId, grainState, file.Revision);
             grainState.RecordExists = true;
         }
 
@@ -245,6 +252,7 @@ internal sealed class DoozerGrainStorage(
         CancellationToken cancellationToken)
     {
         var path = files.Of(grainId, stateName);
+        var keys = BeginKeyedWrite(stateName, grainId, path, grainState);
         var hasNameRecord = false;
         ReadOnlyMemory<byte> value = default;
         KnownState known = default;
@@ -276,14 +284,58 @@ internal sealed class DoozerGrainStorage(
         {
             value = Codec.Encode(path, plain, ShouldCompress(plain.Span, encrypt), encrypt, out var encoding);
             known = new(plain.Span, encoding);
+            return keys?.CommitAsync(expected, fences => SendAsync(expected, encrypt, fences), cancellationToken)
+                ?? SendAsync(expected, encrypt, []);
+        }
+
+        Task<TransactionResult> SendAsync(Revision expected, bool encrypt, IReadOnlyList<DoozerCompare> fences)
+        {
             var isRecorded = IssuedEtags.HasNameRecord(grainState, expected);
             return CommitAsync(isRecorded ? null : CreateNameRecord(stateName, grainId, path, encrypt), record =>
             {
                 hasNameRecord = isRecorded || record is not null;
                 var transaction = CreateTransaction(path, expected, value, record);
+                if (fences.Count > 0)
+                {
+                    transaction = KeyedWrite.AddFences(transaction, fences);
+                }
+
                 return joint?.CommitAsync(doozer, transaction, cancellationToken)
                     ?? doozer.CommitAsync(transaction, null, cancellationToken);
             });
+        }
+    }
+
+    // The values must be those of the serialized state, so nothing may be awaited before this call.
+    private KeyedWrite? BeginKeyedWrite<T>(string stateName, GrainId grainId, string path, IGrainState<T> grainState)
+    {
+        List<(UniqueKey, string?)>? values = null;
+        foreach (var key in UniqueKeys)
+        {
+            if (key.Covers(grainId, stateName))
+            {
+                values ??= [];
+                values.Add((key, key.ValueOf(grainState.State)));
+            }
+        }
+
+        if (values is null)
+        {
+            return null;
+        }
+
+        var activation = Joint.Caller?.GrainId == grainId ? Joint.Caller : null;
+        return new(doozer, new(path, grainId, stateName), grainState, values, activation);
+    }
+
+    private void RememberKeys<T>(string stateName, GrainId grainId, IGrainState<T> grainState, Revision revision)
+    {
+        foreach (var key in UniqueKeys)
+        {
+            if (key.Covers(grainId, stateName))
+            {
+                key.RememberRead(grainState, revision, grainState.State);
+            }
         }
     }
 
@@ -297,13 +349,13 @@ internal sealed class DoozerGrainStorage(
         return new(record, Codec.Encode(record, NameRecord.Format(grainId, stateName), compress: false, encrypt));
     }
 
-    private T? Deserialize<T>(string stateName, GrainId grainId, DoozerEntry file, out KnownState known)
+    private T Deserialize<T>(string stateName, GrainId grainId, DoozerEntry file, out KnownState known)
     {
         try
         {
             var plain = Codec.Decode(file.Path, file.Value, out var encoding);
             known = new(plain.Span, encoding);
-            return serializer.Deserialize<T>(plain);
+            return Deserialize<T>(plain);
         }
         catch (ValueCodecException exception)
         {

@@ -8,7 +8,7 @@ namespace Orleans.Doozer.Streaming;
 /// Creates Orleans' own persistent states, and remembers the activation, the name and the storage of each. A state exposes none
 /// of them.
 /// </summary>
-internal sealed class DeclaredStateFactory : IPersistentStateFactory
+internal sealed class DeclaredStateFactory : IPersistentStateFactory, IUnchangedStateFactory
 {
     private static readonly ConditionalWeakTable<object, Declaration> Declarations = [];
 

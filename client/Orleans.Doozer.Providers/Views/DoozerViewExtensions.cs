@@ -1,0 +1,81 @@
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Doozer;
+
+#pragma warning disable IDE0130 // By convention, extension methods are in the namespace of the type they extend.
+
+namespace Orleans.Hosting;
+
+/// <summary>Adds queries and unique keys for the states in a Doozer grain storage.</summary>
+public static class DoozerViewExtensions
+{
+    /// <summary>Registers a <see cref="StateView{TRow}"/>, which the silo loads in the background when it starts.</summary>
+    /// <typeparam name="TGrain">A concrete grain class. A derived class needs a view of its own.</typeparam>
+    /// <typeparam name="TState">The class of one of its states, from <c>Grain&lt;T&gt;</c> or <c>IPersistentState&lt;T&gt;</c>.</typeparam>
+    /// <typeparam name="TRow">An immutable class that no other view uses.</typeparam>
+    /// <param name="builder">The silo.</param>
+    /// <param name="project">Returns a state's row, or null to omit it. It must depend only on its arguments.</param>
+    /// <param name="key">Returns a row's key for <see cref="StateView{TRow}.FindAsync"/>, or null if it has none.</param>
+    public static ISiloBuilder AddStateView<TGrain, TState, TRow>(
+        this ISiloBuilder builder, Func<GrainId, TState, TRow?> project, Func<TRow, string?>? key = null)
+        where TRow : class
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentNullException.ThrowIfNull(project);
+        var subject = $"the view of {typeof(TRow).Name}";
+        var registration = new ViewRegistration($"{typeof(TRow)}", IsUnique: false, services => CreateView<TState>(
+            services,
+            subject,
+            DeclaredState.Find<TState>(services, typeof(TGrain), subject),
+            (grain, state) => project(grain, state) is { } row ? (row, key?.Invoke(row)) : default));
+        builder.Services.AddSingleton(
+            services => new StateView<TRow>(services.GetRequiredService<SiloViews>().Views[registration], key is not null));
+        return Add(builder, registration);
+    }
+
+    /// <summary>
+    /// Makes a write of a state throw <see cref="DuplicateKeyException"/> if it takes a value that another grain of the class has.
+    /// </summary>
+    /// <typeparam name="TGrain">A concrete grain class. A derived class needs a key of its own.</typeparam>
+    /// <typeparam name="TState">The class of one of its states, from <c>Grain&lt;T&gt;</c> or <c>IPersistentState&lt;T&gt;</c>.</typeparam>
+    /// <param name="builder">The silo. Every silo that has the grain class needs this call.</param>
+    /// <param name="name">The key's name, for <see cref="DuplicateKeyException.KeyName"/> and messages.</param>
+    /// <param name="getValue">
+    /// Returns a state's value, which is compared ordinally, or null if it has none. It must depend only on the stored members.
+    /// </param>
+    public static ISiloBuilder AddUniqueKey<TGrain, TState>(this ISiloBuilder builder, string name, Func<TState, string?> getValue)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        ArgumentNullException.ThrowIfNull(getValue);
+        var subject = $"the unique key '{name}' of {typeof(TGrain).Name}";
+        return Add(builder, new($"{typeof(TGrain)}.{name}", IsUnique: true, services =>
+        {
+            var declared = DeclaredState.Find<TState>(services, typeof(TGrain), subject);
+            var view = CreateView<TState>(
+                services, subject, declared, (grain, state) => getValue(state) is { } value ? (grain, value) : default((object?, string?)));
+            declared.Storage.UniqueKeys.Add(new(name, view, state => state is TState typed ? getValue(typed) : null));
+            return view;
+        }));
+    }
+
+    private static ISiloBuilder Add(ISiloBuilder builder, ViewRegistration registration)
+    {
+        if (!builder.Services.Any(static service => service.ServiceType == typeof(SiloViews)))
+        {
+            builder.Services.AddSingleton<SiloViews>()
+                .AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(static services => services.GetRequiredService<SiloViews>());
+        }
+
+        builder.Services.AddSingleton(registration);
+        return builder;
+    }
+
+    private static ViewFollower CreateView<TState>(
+        IServiceProvider services, string subject, DeclaredState declared, Func<GrainId, TState, (object?, string?)> project)
+    {
+        var (storage, client, source) = declared;
+        var store = new ClientViewStore(client);
+        var rows = new RowReader(source, store, storage.Codec, (grain, plain) => project(grain, storage.Deserialize<TState>(plain)));
+        return new(subject, source, new(source, store, rows), DoozerClock.Of(services), BackgroundWork.StartAsync);
+    }
+}

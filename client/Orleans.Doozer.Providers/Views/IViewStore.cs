@@ -1,0 +1,35 @@
+using Orleans.Doozer.Grains;
+
+namespace Orleans.Doozer;
+
+/// <summary>The reads that a view needs. A simulation answers them from a state machine.</summary>
+internal interface IViewStore
+{
+    /// <summary>Reads the revision and the cluster's ID linearizably.</summary>
+    Task<ReadStatus> ReadStatusAsync(CancellationToken cancellationToken);
+
+    /// <inheritdoc cref="HistoryReader.ReadAsync"/>
+    Task<ChangePage> ReadChangesAsync(string glob, Revision from, ReadStatus last, CancellationToken cancellationToken);
+
+    Task<DoozerPage> ReadPageAsync(string glob, string? after, Revision revision, CancellationToken cancellationToken);
+
+    Task<DoozerEntry?> GetAsync(string path, Revision revision, CancellationToken cancellationToken);
+}
+
+/// <summary>Reads for a view through the client of its storage.</summary>
+internal sealed class ClientViewStore(DoozerClient client) : IViewStore
+{
+    private const int PageFiles = 1000;
+
+    public Task<ReadStatus> ReadStatusAsync(CancellationToken cancellationToken) =>
+        client.ReadStatusAsync(DoozerRead.Linearizable, cancellationToken);
+
+    public Task<ChangePage> ReadChangesAsync(string glob, Revision from, ReadStatus last, CancellationToken cancellationToken) =>
+        client.History.ReadAsync(glob, from, last, cancellationToken);
+
+    public Task<DoozerPage> ReadPageAsync(string glob, string? after, Revision revision, CancellationToken cancellationToken) =>
+        client.ReadPageAsync(glob, after, PageFiles, DoozerRead.At(revision), cancellationToken);
+
+    public Task<DoozerEntry?> GetAsync(string path, Revision revision, CancellationToken cancellationToken) =>
+        client.GetAsync(path, DoozerRead.At(revision), cancellationToken);
+}

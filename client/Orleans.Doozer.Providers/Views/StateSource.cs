@@ -1,0 +1,59 @@
+namespace Orleans.Doozer;
+
+/// <summary>Locates one state of all grains of one class.</summary>
+internal sealed class StateSource
+{
+    private readonly string _suffix;
+    private readonly string _typePrefix;
+
+    public StateSource(StateFiles files, GrainType type, string stateName)
+    {
+        Files = files;
+        Type = type;
+        StateName = stateName;
+        _typePrefix = DoozerPath.Escape($"{type}/");
+
+        // A shortened name keeps only the beginning of its ID, so the pattern can cover other types too.
+        var plain = files.Of(GrainId.Create(type, "a"), stateName);
+        var shortened = files.Of(GrainId.Create(type, new string('b', 256)), stateName);
+        var prefix = plain[..plain.AsSpan().CommonPrefixLength(shortened)].Split(DoozerPath.HashMarker)[0];
+        _suffix = plain[plain.LastIndexOf('/')..];
+        Glob = Glob.Parse($"{prefix}*{_suffix}");
+    }
+
+    public StateFiles Files { get; }
+
+    public GrainType Type { get; }
+
+    public string StateName { get; }
+
+    public Glob Glob { get; }
+
+    /// <summary>Returns the name of the grain's directory in a path below the storage's directory.</summary>
+    public string NameOf(string path)
+    {
+        var below = path.AsSpan(Files.Root.Length + 1);
+        var end = below.IndexOf('/');
+        return new(end < 0 ? below : below[..end]);
+    }
+
+    public string PathOf(string name) => $"{Files.Root}/{name}{_suffix}";
+
+    /// <summary>Determines whether only a state's name record has its grain's ID.</summary>
+    public static bool IsShortened(string name) => name.Contains(DoozerPath.HashMarker, StringComparison.Ordinal);
+
+    /// <summary>Determines whether a name can be that of a grain of the class.</summary>
+    public bool MayInclude(string name) => IsShortened(name) || name.StartsWith(_typePrefix, StringComparison.Ordinal);
+
+    /// <summary>Returns the grain with an ID if its state really has a path, because an operator can write any file.</summary>
+    public GrainId? Identify(string path, string? id)
+    {
+        if (!GrainId.TryParse(id, out var grain) || Files.Of(grain, StateName) != path)
+        {
+            return null;
+        }
+
+        // The rows share the bytes of the type.
+        return grain.Type == Type ? GrainId.Create(Type, grain.Key) : grain;
+    }
+}

@@ -1,0 +1,84 @@
+using System.Runtime.CompilerServices;
+
+namespace Orleans.Doozer;
+
+/// <summary>
+/// Keeps one value of a state unique. A view knows which grain has each value, so nothing is stored that could disagree with the
+/// states.
+/// </summary>
+/// <remarks>
+/// A write that takes a value also writes the value's fence, an empty file, on the condition that the fence is not newer than the
+/// view in which the value was free. Of two writes that both found it free, the second therefore fails, and checks again.
+/// </remarks>
+internal sealed class UniqueKey(string name, ViewFollower view, Func<object?, string?> getValue)
+{
+    // All silos must choose the same fence, so this number and the hash cannot change during a rolling upgrade.
+    private const int Fences = 1024;
+
+    private readonly ConditionalWeakTable<object, StrongBox<(Revision Revision, string? Value)>> _stored = [];
+
+    public string Name => name;
+
+    public ViewFollower View => view;
+
+    public bool Covers(GrainId grain, string stateName) => view.Source.Type == grain.Type && view.Source.StateName == stateName;
+
+    public string? ValueOf(object? state) => getValue(state);
+
+    /// <summary>Records the value that a holder's state has at a revision, so that a write which keeps it needs no check.</summary>
+    public void Remember(object holder, Revision revision, string? value) =>
+        _stored.GetOrCreateValue(holder).Value = (revision, value);
+
+    /// <summary>Records the value of a state that a holder has read.</summary>
+    public void RememberRead(object holder, Revision revision, object? state)
+    {
+        try
+        {
+            Remember(holder, revision, getValue(state));
+        }
+        catch (Exception exception) when (exception is not OutOfMemoryException)
+        {
+            // The view reports this state. Its grain must still activate, so that it can correct the state.
+            _stored.Remove(holder);
+        }
+    }
+
+    /// <summary>Determines whether a write on top of a revision may give its state a value that it did not have.</summary>
+    public bool MayTake(object holder, Revision expected, string value) =>
+        !_stored.TryGetValue(holder, out var stored) || stored.Value != (expected, value);
+
+    /// <summary>Returns the condition under which a state may have a value, or null if it already has that value.</summary>
+    /// <param name="table">A complete table.</param>
+    /// <param name="state">The state.</param>
+    /// <param name="expected">The revision that the write requires of the state's file.</param>
+    /// <param name="value">The value.</param>
+    /// <exception cref="DuplicateKeyException">Another grain has the value.</exception>
+    /// <exception cref="OrleansException">An unreadable state may have the value.</exception>
+    public DoozerCompare? Decide(ViewTable table, StoredState state, Revision expected, string value)
+    {
+        var own = view.Source.NameOf(state.Path);
+        var owners = table.Find(value).ToList();
+
+        // A grain may keep a duplicate that a rollback, a load or a silo without this key has created.
+        if (owners.Exists(owner => owner.Name == own && owner.Revision == expected))
+        {
+            return null;
+        }
+
+        // The message omits the value and its owner, because it can reach an end user.
+        var failure = $"The state '{state.Name}' of grain {state.Grain} was not written";
+        if (owners.Exists(owner => owner.Name != own))
+        {
+            throw new DuplicateKeyException(name, $"{failure}, because another grain has the same '{name}'. Choose another value.");
+        }
+
+        // The write replaces the grain's own state, so that one need not be readable.
+        if (!table.Unreadable.IsEmpty && view.DescribeUnreadable(table.Apply([new(own)])) is { } problem)
+        {
+            throw new OrleansException($"{failure}, because {problem}.");
+        }
+
+        var fence = StableHash.ComputeHash(value) % Fences;
+        return new($"{view.Source.Files.Root}/{DoozerPath.HashMarker}fence-{fence}", CompareKind.NotNewer, table.Revision);
+    }
+}

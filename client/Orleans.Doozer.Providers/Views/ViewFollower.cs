@@ -1,0 +1,156 @@
+namespace Orleans.Doozer;
+
+/// <summary>Brings a view up to date on demand. Callers share any step that began after they had arrived.</summary>
+/// <param name="subject">Names the view in messages, such as "the view of OrderRow".</param>
+/// <param name="source">The states.</param>
+/// <param name="loader">Runs the steps.</param>
+/// <param name="time">Measures the waits.</param>
+/// <param name="start">Starts the loop outside the caller's grain.</param>
+internal sealed class ViewFollower(
+    string subject, StateSource source, ViewLoader loader, TimeProvider time, Func<Func<Task>, Task> start) : IDisposable
+{
+    // This is half of Orleans' response timeout, so that the caller of a grain receives the cause.
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(15);
+
+    private readonly CancellationTokenSource _disposed = new();
+    private readonly Lock _lock = new();
+    private Round? _next;
+    private bool _isRunning;
+    private long _currentAt = time.GetTimestamp();
+
+    public string Subject => subject;
+
+    public StateSource Source => source;
+
+    /// <inheritdoc cref="ViewLoader.Table"/>
+    public ViewTable Table => loader.Table;
+
+    public bool IsLoaded => loader.IsLoaded;
+
+    /// <summary>Gets the time since the view was last known to be current, or else since its creation.</summary>
+    public TimeSpan Lag => time.GetElapsedTime(Volatile.Read(ref _currentAt));
+
+    /// <summary>Returns a complete table that includes every write that was acknowledged before this call.</summary>
+    /// <exception cref="DoozerException">The store refuses a read, or the view is not current in time.</exception>
+    public Task<ViewTable> CatchUpAsync(CancellationToken cancellationToken)
+    {
+        Round round;
+        bool wasRunning;
+        lock (_lock)
+        {
+            round = _next ??= new(this, time);
+            wasRunning = _isRunning;
+            _isRunning = true;
+        }
+
+        if (!wasRunning)
+        {
+            _ = start(RunAsync);
+        }
+
+        return round.Task.WaitAsync(cancellationToken);
+    }
+
+    /// <summary>Describes the states that cannot be read, with a remedy. Returns null if there are none.</summary>
+    public string? DescribeUnreadable(ViewTable table)
+    {
+        if (table.Unreadable.IsEmpty)
+        {
+            return null;
+        }
+
+        var (name, problem) = table.Unreadable.First();
+        var others = table.Unreadable.Count > 1 ? $" and {table.Unreadable.Count - 1} other states" : "";
+        return $"{subject} cannot read the state of grain {OrleansFiles.Unescape(name)}{others}: {source.PathOf(name)}: {problem}";
+    }
+
+    // The source has no timer to release, and the loop may still use its token.
+    public void Dispose() => _disposed.Cancel();
+
+    private async Task RunAsync()
+    {
+        var waiting = new List<Round>();
+        for (var mayStop = false; TryContinue(waiting, mayStop);)
+        {
+            var started = time.GetTimestamp();
+            try
+            {
+                var table = await loader.StepAsync(_disposed.Token).ConfigureAwait(false);
+                mayStop = table is not null;
+                if (table is not null)
+                {
+                    Volatile.Write(ref _currentAt, started);
+                    waiting.ForEach(round => round.TrySetResult(table));
+                }
+            }
+            catch (Exception exception)
+            {
+                // The next caller starts another attempt.
+                mayStop = true;
+                waiting.ForEach(round => round.Fail(exception));
+            }
+        }
+    }
+
+    private bool TryContinue(List<Round> waiting, bool mayStop)
+    {
+        waiting.RemoveAll(static round => round.TryClose());
+        lock (_lock)
+        {
+            if (_next is not null)
+            {
+                waiting.Add(_next);
+                _next = null;
+            }
+
+            _isRunning = waiting.Count > 0 || !mayStop;
+            return _isRunning;
+        }
+    }
+
+    private void OnTimeout(Round round)
+    {
+        lock (_lock)
+        {
+            // A step can hang for a whole outage. Later callers then get their own time.
+            if (_next == round)
+            {
+                _next = null;
+            }
+        }
+
+        var cause = IsLoaded
+            ? "the store does not answer, or its states change faster than this silo reads them"
+            : $"it has loaded only {Table.Entries.Count} rows so far";
+        round.Fail(new DoozerUnavailableException(
+            $"{subject} was not current within {MaxWait.TotalSeconds} s, because {cause}; try again later"));
+    }
+
+    /// <summary>The callers that have arrived during one step. They share a timer.</summary>
+    private sealed class Round : TaskCompletionSource<ViewTable>
+    {
+        private readonly ITimer _timer;
+
+        public Round(ViewFollower owner, TimeProvider time)
+            : base(TaskCreationOptions.RunContinuationsAsynchronously) =>
+            _timer = time.CreateTimer(_ => owner.OnTimeout(this), null, MaxWait, Timeout.InfiniteTimeSpan);
+
+        public void Fail(Exception exception)
+        {
+            // All callers may have canceled their waits.
+            TrySetException(exception);
+            Task.Abandon();
+        }
+
+        public bool TryClose()
+        {
+            if (!Task.IsCompleted)
+            {
+                return false;
+            }
+
+            _timer.Dispose();
+            return true;
+        }
+    }
+}
