@@ -1,0 +1,119 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Orleans.Concurrency;
+using Orleans.Doozer.Integration.Tests;
+using Orleans.Doozer.Streaming.Tests;
+
+namespace Orleans.Doozer.Views.Tests;
+
+[Reentrant]
+public sealed class ReentrantBoxGrain([PersistentState("")] IPersistentState<Box> state) : StateGrain(state);
+
+/// <summary>Unique keys in grains, in concurrent silos, and after an operator's changes.</summary>
+[Trait(Tier.Name, Tier.Ci)]
+public sealed class UniqueKeyTests : IsolatedStoreTest
+{
+    [Fact]
+    public Task Write_PersistentStateTakesAKey_ConflictsWriteNothing() => RequireConflictsWriteNothingAsync<NamedStateGrain>();
+
+    [Fact]
+    public Task Write_InheritedStateTakesAKey_ConflictsWriteNothing() => RequireConflictsWriteNothingAsync<DerivedStateGrain>();
+
+    [Fact]
+    public Task Write_ReentrantGrainTakesAKey_ConflictsWriteNothing() => RequireConflictsWriteNothingAsync<ReentrantBoxGrain>();
+
+    [Fact]
+    public async Task Write_StorageAndRoutingSilosRaceForFewValues_GivesEachToOneGrain()
+    {
+        await using var cluster = await TestCluster.StartAsync(
+            3, options => options.ConfigureSilo = silo => silo.AddDoozerGrainStorageAsDefault().AddViews<NamedStateGrain>()
+                .Services.AddDoozerClient());
+        IServiceProvider[] silos =
+            [.. cluster.Nodes.Select(node => node.Services), (await cluster.AddRoutingSiloAsync()).ServiceProvider];
+
+        var refusals = await Task.WhenAll(Enumerable.Range(0, 200).Select(
+            number => Record.ExceptionAsync(() => silos[number % 4].WriteAsync($"{number}", $"{number / 8}"))));
+
+        Assert.Equal(175, refusals.Count(refusal => refusal is DuplicateKeyException));
+        Assert.Equal(25, refusals.Count(refusal => refusal is null));
+        foreach (var silo in silos)
+        {
+            Assert.Equal(25, (await silo.View().QueryAsync()).DistinctBy(row => row.Text).Count());
+        }
+    }
+
+    [Fact]
+    public async Task Write_AnOperatorHasDuplicatedAValue_BothGrainsKeepItAndTheHealthCheckNamesThem()
+    {
+        using var host = await ViewApplication.StartAsync(Store.Client);
+        var silo = host.Services;
+        await silo.WriteAsync("ann", "secret");
+        var copied = (await Store.Client.GetAsync(silo.PathOf("ann")))!.Value;
+
+        await Store.Client.CreateAsync(silo.PathOf("bob"), copied);
+
+        await silo.WriteAsync("ann", "secret", value: 1);
+        await silo.WriteAsync("bob", "secret", value: 2);
+        await Assert.ThrowsAsync<DuplicateKeyException>(() => silo.WriteAsync("eve", "secret"));
+        var health = await silo.CheckAsync();
+        Assert.Equal(HealthStatus.Degraded, health.Status);
+        Assert.Contains("namedstate/ann and namedstate/bob", health.Description);
+        Assert.DoesNotContain("secret", health.Description);
+
+        await silo.WriteAsync("ann", box: null);
+        await silo.WriteAsync("bob", "other");
+        await silo.WriteAsync("eve", "secret");
+        Assert.Equal(HealthStatus.Healthy, (await silo.CheckAsync()).Status);
+    }
+
+    [Fact]
+    public async Task Write_InAFullStore_TakesNoKeyAndQueriesStillWork()
+    {
+        await using var cluster =
+            await TestCluster.StartAsync(1, options => options.ConfigureNode = (_, node) => node.MaxStoreBytes = 2_000_000);
+        using var host = await ViewApplication.StartAsync(cluster.Client);
+        await host.Services.WriteAsync("ann", "1");
+        await cluster.Client.CreateAsync("/ballast/1", new byte[1_000_000]);
+        await cluster.Client.CreateAsync("/ballast/2", new byte[1_000_000]);
+
+        await Assert.ThrowsAsync<OrleansException>(() => host.Services.WriteAsync("bob", "2"));
+
+        Assert.Equal(["ann"], await host.Services.IdsAsync());
+        await cluster.Client.Transaction().Delete("/ballast/1").CommitAsync();
+        await host.Services.WriteAsync("eve", "2");
+    }
+
+    private static async Task RequireConflictsWriteNothingAsync<TGrain>()
+    {
+        await using var application = await CommitApplication.StartAsync(silo => silo.AddViews<TGrain>());
+        await application.RunAsync<TGrain>("ann", grain => TakeAsync(grain, "taken", publishes: false));
+        await application.RunAsync<TGrain>("bob", grain => TakeAsync(grain, "own", publishes: true));
+
+        foreach (var publishes in new[] { false, true })
+        {
+            var refusal = await Assert.ThrowsAsync<DuplicateKeyException>(
+                () => application.RunAsync<TGrain>("bob", grain => TakeAsync(grain, "taken", publishes)));
+            Assert.Equal("text", refusal.KeyName);
+
+            // A grain that catches the refusal must not keep the refused value either.
+            await application.RunAsync<TGrain>(
+                "bob", grain => Assert.ThrowsAsync<DuplicateKeyException>(() => TakeAsync(grain, "taken", publishes)));
+            string? kept = null;
+            await application.RunAsync<TGrain>("bob", grain => Task.FromResult(kept = grain.Box.Text));
+            Assert.Equal("own", kept);
+        }
+
+        await application.RunAsync<TGrain>("bob", grain => grain.StepAsync());
+        Assert.Single(application.Scripts.Sent.Last(sent => sent.Then[^1].Path.Contains("bob", StringComparison.Ordinal)).Then, IsState);
+        await application.ExpectAsync<TGrain>("bob", 2, 1, 2);
+        Assert.Equal([new("ann", "taken", 0), new("bob", "own", 2)], await application.Silo.View().QueryAsync());
+
+        static bool IsState(DoozerWrite write) => DoozerPath.IsAtOrBelow(write.Path, OrleansFiles.States);
+    }
+
+    private static Task TakeAsync(ICommitter grain, string text, bool publishes)
+    {
+        grain.Box.Text = text;
+        return publishes ? grain.StepAsync() : grain.WriteAsync();
+    }
+}
