@@ -25,7 +25,7 @@ public static class DoozerViewExtensions
         var registration = new ViewRegistration($"{typeof(TRow)}", IsUnique: false, services => CreateView<TState>(
             services,
             subject,
-            DeclaredState.Find<TState>(services, typeof(TGrain), subject),
+            ViewedState.Find<TState>(services, typeof(TGrain), subject),
             (grain, state) => project(grain, state) is { } row ? (row, key?.Invoke(row)) : default));
         builder.Services.AddSingleton(
             services => new StateView<TRow>(services.GetRequiredService<SiloViews>().Views[registration], key is not null));
@@ -50,7 +50,7 @@ public static class DoozerViewExtensions
         var subject = $"the unique key '{name}' of {typeof(TGrain).Name}";
         return Add(builder, new($"{typeof(TGrain)}.{name}", IsUnique: true, services =>
         {
-            var declared = DeclaredState.Find<TState>(services, typeof(TGrain), subject);
+            var declared = ViewedState.Find<TState>(services, typeof(TGrain), subject);
             var view = CreateView<TState>(
                 services, subject, declared, (grain, state) => getValue(state) is { } value ? (grain, value) : default((object?, string?)));
             declared.Storage.UniqueKeys.Add(new(name, view, state => state is TState typed ? getValue(typed) : null));
@@ -71,11 +71,11 @@ public static class DoozerViewExtensions
     }
 
     private static ViewFollower CreateView<TState>(
-        IServiceProvider services, string subject, DeclaredState declared, Func<GrainId, TState, (object?, string?)> project)
+        IServiceProvider services, string subject, ViewedState declared, Func<GrainId, TState, (object?, string?)> project)
     {
         var (storage, client, source) = declared;
         var store = new ClientViewStore(client);
-        var rows = new RowReader(source, store, storage.Codec, (grain, plain) => project(grain, storage.Deserialize<TState>(plain)));
+        var rows = new RowProjector(source, store, storage.Codec, (grain, plain) => project(grain, storage.Deserialize<TState>(plain)));
         return new(subject, source, new(source, store, rows), DoozerClock.Of(services), BackgroundWork.StartAsync);
     }
 }

@@ -9,7 +9,7 @@ namespace Orleans.Doozer;
 /// The table has the states of its revision, with two exceptions: those after the last loaded page, and those of which a purge
 /// has erased a change. A step reports the table as current only if neither remains.
 /// </remarks>
-internal sealed class ViewLoader(StateSource source, IViewStore store, RowReader rows)
+internal sealed class ViewLoader(StateSource source, IViewStore store, RowProjector rows)
 {
     private const int ConcurrentReads = 256;
 

@@ -32,7 +32,7 @@ internal sealed class ProviderServers(string? doozerd, string? sqlFolder, string
     {
         ProviderSystem.Redis => StartRedisAsync(FindRedis(), replicas: 0),
         ProviderSystem.Redis3 => StartReplicatedRedisAsync(),
-        ProviderSystem.Postgres => StartPostgresAsync(),
+        ProviderSystem.Postgres => StartPostgresAsync(Array.ConvertAll(SqlParts, part => FindScript($"PostgreSQL-{part}.sql"))),
         ProviderSystem.Doozerd => StartDoozerdAsync(),
         ProviderSystem.JetStream => JetStreamServers.StartAsync(_home, _processes, cancellationToken),
         _ => Task.FromResult(_home),
@@ -52,6 +52,35 @@ internal sealed class ProviderServers(string? doozerd, string? sqlFolder, string
 
         var servers = _processes.Concat(_cluster?.Processes ?? []).Sum(server => UsageMeter.ReadMemoryMb(server.Id));
         samples.Add(new(column, "RSS of silos and servers (MiB)", silos.Value + servers));
+    }
+
+    /// <summary>Starts a primary with some SQL scripts and two standbys, and returns its connection string.</summary>
+    public async Task<string> StartPostgresAsync(string[] scripts)
+    {
+        if (Environment.IsPrivilegedProcess)
+        {
+            await new LoadProgram("chown", "postgres", _home).RunAsync(cancellationToken);
+        }
+
+        var ports = TestPorts.Take(3);
+        string[] primary = ["-h", "127.0.0.1", "-p", $"{ports[0]}", "-U", "postgres"];
+        var psql = new LoadProgram("psql", [.. primary, "-qAt", "-v", "ON_ERROR_STOP=1"]);
+        await StartDatabaseAsync(Postgres("initdb").With("-A", "trust", "-U", "postgres", "-E", "UTF8"), ports[0]);
+        foreach (var script in scripts)
+        {
+            await psql.With($"--file={script}").RunAsync(cancellationToken);
+        }
+
+        foreach (var port in ports[1..])
+        {
+            await StartDatabaseAsync(Postgres("pg_basebackup").With([.. primary, "-R", "-c", "fast"]), port);
+        }
+
+        await psql.With("-c", "alter system set synchronous_standby_names = 'ANY 1 (*)'", "-c", "select pg_reload_conf()")
+            .RunAsync(cancellationToken);
+        await WaitForOutputAsync(psql.With("-c", "select count(*) from pg_stat_replication where sync_state = 'quorum'"), "2");
+        return $"Host=127.0.0.1;Port={ports[0]};Username=postgres;"
+            + "Maximum Pool Size=64;Max Auto Prepare=20;GSS Encryption Mode=Disable";
     }
 
     public async ValueTask DisposeAsync()
@@ -127,31 +156,6 @@ internal sealed class ProviderServers(string? doozerd, string? sqlFolder, string
 
         // A new replica confirms no sync until it has rewritten its log.
         await WaitForOutputAsync(info.With("persistence"), "aof_rewrite_in_progress:0");
-    }
-
-    private async Task<string> StartPostgresAsync()
-    {
-        var scripts = Array.ConvertAll(SqlParts, part => $"--file={FindScript($"PostgreSQL-{part}.sql")}");
-        if (Environment.IsPrivilegedProcess)
-        {
-            await new LoadProgram("chown", "postgres", _home).RunAsync(cancellationToken);
-        }
-
-        var ports = TestPorts.Take(3);
-        string[] primary = ["-h", "127.0.0.1", "-p", $"{ports[0]}", "-U", "postgres"];
-        var psql = new LoadProgram("psql", [.. primary, "-qAt", "-v", "ON_ERROR_STOP=1"]);
-        await StartDatabaseAsync(Postgres("initdb").With("-A", "trust", "-U", "postgres", "-E", "UTF8"), ports[0]);
-        await psql.With([.. scripts]).RunAsync(cancellationToken);
-        foreach (var port in ports[1..])
-        {
-            await StartDatabaseAsync(Postgres("pg_basebackup").With([.. primary, "-R", "-c", "fast"]), port);
-        }
-
-        await psql.With("-c", "alter system set synchronous_standby_names = 'ANY 1 (*)'", "-c", "select pg_reload_conf()")
-            .RunAsync(cancellationToken);
-        await WaitForOutputAsync(psql.With("-c", "select count(*) from pg_stat_replication where sync_state = 'quorum'"), "2");
-        return $"Host=127.0.0.1;Port={ports[0]};Username=postgres;"
-            + "Maximum Pool Size=64;Max Auto Prepare=20;GSS Encryption Mode=Disable";
     }
 
     private async Task StartDatabaseAsync(LoadProgram create, int port)

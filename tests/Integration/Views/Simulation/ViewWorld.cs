@@ -107,7 +107,7 @@ internal sealed class ViewWorld
 
     private UniqueKey StartSilo()
     {
-        var rows = new RowReader(Source, _store, Codec, static (grain, plain) =>
+        var rows = new RowProjector(Source, _store, Codec, static (grain, plain) =>
         {
             var value = Encoding.UTF8.GetString(plain.Span);
             return value == Damaged ? throw new FormatException(Damaged) : (grain, value);

@@ -9,13 +9,13 @@ namespace Orleans.Doozer;
 /// The state that a grain class declares. Its names come from the class, because a misspelled one would give an empty view and
 /// no error.
 /// </summary>
-internal sealed record DeclaredState(DoozerGrainStorage Storage, DoozerClient Client, StateSource Source)
+internal sealed record ViewedState(DoozerGrainStorage Storage, DoozerClient Client, StateSource Source)
 {
     // Orleans stores the state of every Grain<T> under this name.
     private const string InheritedName = "state";
 
     /// <exception cref="OrleansConfigurationException">The class has no such state that a view can read.</exception>
-    public static DeclaredState Find<TState>(IServiceProvider services, Type grain, string subject)
+    public static ViewedState Find<TState>(IServiceProvider services, Type grain, string subject)
     {
         if (!grain.IsAssignableTo(typeof(IGrain)) || grain.IsAbstract || grain.IsGenericType)
         {

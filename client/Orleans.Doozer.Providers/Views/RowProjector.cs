@@ -5,7 +5,7 @@ namespace Orleans.Doozer;
 /// <param name="store">Reads the name records.</param>
 /// <param name="codec">Decodes the files.</param>
 /// <param name="project">Deserializes a state, and returns its row and key. A null row omits the state.</param>
-internal sealed class RowReader(
+internal sealed class RowProjector(
     StateSource source, IViewStore store, ValueCodec codec, Func<GrainId, ReadOnlyMemory<byte>, (object? Row, string? Key)> project)
 {
     /// <summary>Reads a file, or its absence. A state that cannot be read gives a problem instead of an exception.</summary>
