@@ -110,6 +110,12 @@ public sealed class StateMachine
     /// </summary>
     public long StreamMemoryBytes { get; private set; }
 
+    /// <summary>Gets the part of <see cref="StreamBytes"/> for delayed batches. Any thread may read it.</summary>
+    public long DelayedBytes { get; private set; }
+
+    /// <summary>Gets the part of <see cref="StreamMemoryBytes"/> for delayed batches. Any thread may read it.</summary>
+    public long DelayedMemoryBytes { get; private set; }
+
     /// <summary>Gets the estimated size of a snapshot of the current state. Any thread may read it.</summary>
     public long SnapshotBytes => SnapshotCodec.EstimateSize(Current, _requests.Window.Count);
 
@@ -437,10 +443,19 @@ public sealed class StateMachine
 
     private void CountStreamFile(string path, StoredFile file, int change)
     {
-        if (file.Exists && DoozerPath.IsAtOrBelow(path, OrleansFiles.Streams))
+        if (!file.Exists || !DoozerPath.IsAtOrBelow(path, OrleansFiles.Streams))
         {
-            StreamBytes += change * (path.Length + file.Length);
-            StreamMemoryBytes += change * MemoryCost.OfFile(path, file);
+            return;
+        }
+
+        var bytes = change * (path.Length + file.Length);
+        var memoryBytes = change * MemoryCost.OfFile(path, file);
+        StreamBytes += bytes;
+        StreamMemoryBytes += memoryBytes;
+        if (DelayedBatches.Contains(path))
+        {
+            DelayedBytes += bytes;
+            DelayedMemoryBytes += memoryBytes;
         }
     }
 

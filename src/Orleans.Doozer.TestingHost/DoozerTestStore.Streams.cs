@@ -5,6 +5,7 @@ public sealed partial class DoozerTestStore
 {
     /// <summary>
     /// Waits until the subscribers have handled all events of the store's streams, including those that they publish in turn.
+    /// A delayed event counts once it is due, which <see cref="AdvanceTimeAsync"/> can hasten.
     /// </summary>
     /// <param name="keys">The keys of encrypted events, without which an error lacks the reason. Null uses the process's.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
@@ -19,7 +20,8 @@ public sealed partial class DoozerTestStore
         }
         catch (TimeoutException timeout)
         {
-            if (await SurveyAsync(keys, cancellationToken) is [var stream, ..])
+            var streams = await SurveyAsync(keys, cancellationToken);
+            if (streams.Find(each => each.Backlog + each.Failed > 0 || each.NextDue <= Clock.GetUtcNow()) is { } stream)
             {
                 throw new TimeoutException($"{timeout.Message}; {await DescribeAsync(stream, keys, cancellationToken)}");
             }
@@ -47,6 +49,11 @@ public sealed partial class DoozerTestStore
     private async Task<string> DescribeAsync(StreamReport stream, EncryptionKeys? keys, CancellationToken cancellationToken)
     {
         var state = $"the stream {stream.Stream} has {stream.Backlog} queued and {stream.Failed} failed batches";
+        if (stream.Backlog + stream.Failed == 0)
+        {
+            return $"the stream {stream.Stream} has a delayed batch that is due; {FailureHints.OverdueRemedy}";
+        }
+
         if (stream.LastFailure is not { } failure)
         {
             return $"{state}, and no readable reason; see the silos' log, or pass the encryption keys";
@@ -65,7 +72,46 @@ public sealed partial class DoozerTestStore
     {
         var queues = $"{OrleansFiles.Streams}/*/*/?/*";
         var page = await Client.ReadPageAsync(queues, after: null, limit: 1, DoozerRead.Linearizable, cancellationToken);
-        return page is { Entries.Length: 0, HasMore: false };
+        if (page is not { Entries.Length: 0, HasMore: false })
+        {
+            return false;
+        }
+
+        // At a later revision, a batch could have moved to a queue that was read as empty.
+        var delayed = await FindNextDelayedAsync(DoozerRead.At(page.Revision), cancellationToken);
+        return delayed.TrueForAll(batch => batch.Due > Clock.GetUtcNow());
+    }
+
+    // A silo reads the store's clock again when its next batch is rewritten. If that batch has just moved, its silo may have
+    // judged the following ones by the earlier time.
+    private async Task AnnounceTimeToStreamsAsync(CancellationToken cancellationToken)
+    {
+        var pending = await FindNextDelayedAsync(DoozerRead.Linearizable, cancellationToken);
+        while (pending is [var batch, ..])
+        {
+            pending.RemoveAt(0);
+            if (!await TryRewriteAsync(batch.Batch, cancellationToken))
+            {
+                var next = await FindNextDelayedAsync(DoozerRead.Linearizable, cancellationToken);
+                pending.AddRange(next.Where(each => each.Root == batch.Root));
+            }
+        }
+    }
+
+    private async Task<bool> TryRewriteAsync(string path, CancellationToken cancellationToken) =>
+        await Client.GetAsync(path, default, cancellationToken) is { } file
+        && (await Client.If(path).IsAt(file.Revision).Set(path, file.Value).CommitAsync(cancellationToken)).Succeeded;
+
+    /// <summary>Returns the first delayed batch of each provider.</summary>
+    private async Task<List<StreamPath>> FindNextDelayedAsync(DoozerRead read, CancellationToken cancellationToken)
+    {
+        var glob = $"{OrleansFiles.Streams}/*/*/{DelayedBatches.DirectoryName}/*/*";
+        return await Client.WalkAsync(glob, read, cancellationToken)
+            .Select(file => StreamPath.TryParse(file.Path))
+            .Where(batch => batch is not null)
+            .Select(batch => batch.GetValueOrDefault())
+            .DistinctBy(batch => batch.Root)
+            .ToListAsync(cancellationToken);
     }
 
     private async Task<List<StreamReport>> SurveyAsync(EncryptionKeys? keys, CancellationToken cancellationToken)

@@ -9,9 +9,9 @@ public sealed partial class DoozerTestStore
     public TimeProvider Clock => Replicas.Clock;
 
     /// <summary>
-    /// Advances the store's wall clock, so that jobs and their retries become due, and expiring files are deleted. Elections,
-    /// leases, timeouts and Orleans' reminders are unaffected. Call <see cref="WaitForJobAsync"/> first, because a job ignores
-    /// times before its registration.
+    /// Advances the store's wall clock, so that jobs, their retries and delayed events become due, and expiring files are
+    /// deleted. Elections, leases, timeouts and Orleans' reminders are unaffected. Call <see cref="WaitForJobAsync"/> first,
+    /// because a job ignores times before its registration.
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The time is negative, or leads beyond the year 9998.</exception>
     public Task AdvanceTimeAsync(TimeSpan time, CancellationToken cancellationToken = default)
@@ -53,7 +53,7 @@ public sealed partial class DoozerTestStore
         return state.Turn is null && (start is null || start > now);
     }
 
-    /// <summary>Rewrites each job's state. Applications watch it, and notice the jump by its timestamp.</summary>
+    /// <summary>Rewrites each job's state and each provider's next delayed batch. Applications watch those files.</summary>
     /// <remarks>It then waits until the leader has deleted the files that have expired.</remarks>
     internal async Task AnnounceTimeAsync(CancellationToken cancellationToken)
     {
@@ -69,6 +69,7 @@ public sealed partial class DoozerTestStore
             await Client.If(file.Path).IsAt(file.Revision).Set(file.Path, file.Value).CommitAsync(cancellationToken);
         }
 
+        await AnnounceTimeToStreamsAsync(cancellationToken);
         var nowMs = Clock.GetUtcNow().ToUnixTimeMilliseconds();
         await WaitAsync(
             () => View is { } view && !view.Walk(Glob.Everything).Any(file => HasExpired(view.LeaseOf(file.Path), nowMs)),

@@ -21,6 +21,8 @@ internal sealed class StreamBacklog(string store, StreamFiles files, StreamTotal
 
     public int Failed => totals.Failed;
 
+    public bool Overdue => totals.IsOverdue;
+
     /// <summary>Gets why the provider needs attention, or null.</summary>
     internal string? Problem =>
         totals.Problem is { } problem ? $"provider {files.Root[(OrleansFiles.Streams.Length + 1)..]}: {problem}" : null;
@@ -56,6 +58,12 @@ internal sealed class StreamBacklog(string store, StreamFiles files, StreamTotal
         {
             DoozerPage? page = await OrDefaultAsync(doozer.ReadPageAsync($"{directory}/*", null, 1, read, cancellationToken));
             return page?.Entries is [var first, ..] ? first.Time : null;
+        }
+
+        public async Task<string?> FindNextAsync(string glob, string? after, CancellationToken cancellationToken)
+        {
+            DoozerPage? page = await OrDefaultAsync(doozer.ReadPageAsync(glob, after, 1, read, cancellationToken));
+            return page?.Entries is [var first, ..] ? first.Path : null;
         }
 
         internal async Task<IEnumerable<string>> ListAsync(string directory, CancellationToken cancellationToken)

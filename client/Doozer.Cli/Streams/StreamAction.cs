@@ -42,7 +42,7 @@ internal sealed class StreamAction(VerbContext context, IDoozer doozer, StreamSc
         {
             string remedy = streams[0].Stuck is { IsWaiting: true }
                 ? StreamAdvice.DescribeWait(streams[0])
-                : "name a batch, or add --queued to delete the whole backlog";
+                : "name a batch, or add --queued to delete the whole backlog, without scheduled batches";
             throw new ExitException(
                 $"nothing was discarded, because {selector.Stream} has no failed batch, and none that is known to block it; "
                     + remedy,
@@ -55,7 +55,7 @@ internal sealed class StreamAction(VerbContext context, IDoozer doozer, StreamSc
         }
 
         await RunAsync("discard", "discarded", batches, Repair.DiscardAsync, cancellationToken);
-        int kept = streams.Sum(stream => stream.Backlog) - batches.Count(each => !each.Batch.IsFailed);
+        int kept = streams.Sum(stream => stream.Backlog) - batches.Count(each => each.Batch.IsQueued);
         if (kept > 0)
         {
             string release = IsAll && streams.Any(stream => stream.Blocker is not null)

@@ -22,6 +22,11 @@ internal static class StreamAdvice
             return $"to see why {stream.Stream} is {stream.Status}: {Command(program, "show", cause)}";
         }
 
+        if (stream.Overdue > 0)
+        {
+            return $"no silo has moved the overdue events of {stream.Stream} to their queue; {FailureHints.OverdueRemedy}";
+        }
+
         return stream.IsDelayed
             ? $"no cause is recorded for the delay of {stream.Stream}; if its backlog does not shrink, check that the "
                 + "application's silos run and add this provider, and that the store and their token's quota are not full; their "
@@ -52,6 +57,10 @@ internal static class StreamAdvice
             yield return $"its delivery is repeated automatically; to delete it, so that its stream continues: "
                 + Command(program, "discard", batch);
         }
+        else if (batch.IsOverdue)
+        {
+            yield return $"no silo has moved the batch to its queue; {FailureHints.OverdueRemedy}";
+        }
     }
 
     internal static string DescribeWait(StreamReport stream) => stream.Stuck is { LacksRoom: true }
@@ -64,6 +73,11 @@ internal static class StreamAdvice
     /// <summary>Returns the warning before a batch that was named is discarded, or null if that holds no surprise.</summary>
     internal static string? WarnOfDiscard(BatchReport batch, int events)
     {
+        if (batch.IsScheduled)
+        {
+            return $"batch {batch.Id} is a delayed one that has not failed; its events will never be delivered";
+        }
+
         if (!batch.IsFailed && !batch.IsBlocking)
         {
             return $"batch {batch.Id} has not failed, and is not known to block its stream; its events will never be delivered";

@@ -17,13 +17,16 @@ internal static class StreamText
 
     internal static string List(IEnumerable<StreamReport> streams)
     {
-        TextTable table = new TextTable("PROVIDER", "STREAM", "STATUS", "BACKLOG", "FAILED", "AGE", "SUBSCRIBER", "LAST ERROR")
-            .Numeric("BACKLOG", "FAILED", "AGE");
+        TextTable table = new TextTable(
+                "PROVIDER", "STREAM", "STATUS", "BACKLOG", "FAILED", "AGE", "SCHEDULED", "DUE", "SUBSCRIBER", "LAST ERROR")
+            .Numeric("BACKLOG", "FAILED", "AGE", "SCHEDULED")
+            .Optional("SCHEDULED", "DUE");
         foreach (StreamReport stream in streams)
         {
             table.Add(
                 ProviderOf(stream.Files), stream.Stream, stream.Status, $"{stream.Backlog}", $"{stream.Failed}", AgeOf(stream),
-                Line(stream.Subscriber), Column(stream.LastError));
+                stream.Scheduled > 0 ? $"{stream.Scheduled}" : "", TimeOf(stream.NextDue), Line(stream.Subscriber),
+                Column(stream.LastError));
         }
 
         return table.ToString();
@@ -34,18 +37,21 @@ internal static class StreamText
         string facts = Facts(
             ("Stream", stream.Stream), ("Provider", ProviderOf(stream.Files)), ("Status", stream.Status),
             ("Backlog", Count(stream.Backlog)), ("Age", AgeOf(stream)), ("Failed", Count(stream.Failed)),
-            ("Subscriber", stream.Subscriber), ("Last error", stream.LastError));
+            ("Scheduled", stream.Scheduled > 0 ? Count(stream.Scheduled) : null), ("Subscriber", stream.Subscriber),
+            ("Last error", stream.LastError));
         return $"{facts}\n{Batches(batches.Select(batch => new SelectedBatch(stream, batch)))}";
     }
 
     internal static string Batches(IEnumerable<SelectedBatch> batches)
     {
-        TextTable table = new TextTable("BATCH", "STREAM", "STATE", "PUBLISHED", "SIZE", "ERROR").Numeric("SIZE");
+        TextTable table = new TextTable("BATCH", "STREAM", "STATE", "PUBLISHED", "DUE", "SIZE", "ERROR")
+            .Numeric("SIZE")
+            .Optional("DUE");
         foreach ((StreamReport stream, BatchReport batch) in batches)
         {
             table.Add(
-                batch.Id, stream.Stream, batch.State, JobProblems.FormatTime(batch.Published), ByteSize.Format(batch.Bytes),
-                Column(batch.Failure?.Reason));
+                batch.Id, stream.Stream, batch.State, JobProblems.FormatTime(batch.Published), TimeOf(batch.Due),
+                ByteSize.Format(batch.Bytes), Column(batch.Failure?.Reason));
         }
 
         return table.ToString();
@@ -55,8 +61,8 @@ internal static class StreamText
     {
         var text = new StringBuilder(Facts(
             ("Batch", batch.Id), ("State", batch.State), ("Stream", batch.Stream), ("Provider", ProviderOf(stream.Files)),
-            ("Published", JobProblems.FormatTime(batch.Published)), ("Trace ID", batch.TraceId), ("File", batch.Path),
-            ("Problem", batch.Problem)));
+            ("Published", JobProblems.FormatTime(batch.Published)), ("Due", TimeOf(batch.Due)), ("Trace ID", batch.TraceId),
+            ("File", batch.Path), ("Problem", batch.Problem)));
         foreach (Failure failure in batch.Failures)
         {
             text.Append('\n').Append(Facts(
@@ -65,7 +71,7 @@ internal static class StreamText
             text.Append(Indent(failure.StackTrace));
         }
 
-        if (batch.Failures.Count == 0 && batch.State != "queued")
+        if (batch.Failures.Count == 0 && batch.State != "queued" && batch.Due is null)
         {
             text.Append("\nNo reason can be read from the store. The silos' logs have it.\n");
         }
@@ -87,6 +93,8 @@ internal static class StreamText
     internal static string ProviderOf(StreamFiles files) => files.Root[(OrleansFiles.Streams.Length + 1)..];
 
     private static string AgeOf(StreamReport stream) => stream.Backlog > 0 ? StatusText.Uptime(stream.Age) : "";
+
+    private static string TimeOf(DateTimeOffset? time) => time is null ? "" : JobProblems.FormatTime(time);
 
     private static string Facts(params (string Label, string? Value)[] facts) => string.Concat(
         facts.Where(fact => fact.Value is [_, ..]).Select(fact => $"{fact.Label + ":",-12}{Line(fact.Value)}\n"));

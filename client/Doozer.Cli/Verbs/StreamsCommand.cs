@@ -29,9 +29,9 @@ internal sealed class StreamsCommand : Verb
     internal override IEnumerable<string> Synonyms => ["queues", "dlq", "lag"];
 
     internal override string Details => """
-        Lists the Orleans streams that have queued or failed batches, with the age of the
-        backlog, the subscriber and the last error. A batch is the events of one publication.
-        Name a batch by its ID or its path, and a stream as NAMESPACE/KEY:
+        Lists the Orleans streams that have queued, failed or scheduled batches, with the age
+        of the backlog, the subscriber and the last error. A batch is the events of one
+        publication. Name a batch by its ID or its path, and a stream as NAMESPACE/KEY:
 
           doozer streams show orders/17
           doozer streams show 4711
@@ -45,7 +45,7 @@ internal sealed class StreamsCommand : Verb
                    first, unless you name a failed or blocking batch with one event
 
           --all            with 'retry' or 'discard': take the failed batches of all streams
-          --queued         with 'discard': delete the whole backlog too
+          --queued         with 'discard': delete the whole backlog too, but no scheduled batch
           --dry-run        list the batches that would be taken, and change nothing
           --force          discard without asking, as a script must
           --service ID     search only the providers of this ServiceId
@@ -53,10 +53,12 @@ internal sealed class StreamsCommand : Verb
           --limit N        list at most N streams or batches (default 100; all with --json)
           --json           print JSON
 
-        Status: blocked  a subscriber fails, does not answer or lacks room; later events wait
-                failed   batches have used up their attempts; later events continue
-                delayed  the first queued batch is older than a minute
-                queued   events are waiting for their delivery
+        Status: blocked    a subscriber fails, does not answer or lacks room; later events wait
+                failed     batches have used up their attempts; later events continue
+                overdue    a scheduled batch has been due for more than a minute
+                delayed    the first queued batch is older than a minute
+                queued     events are waiting for their delivery
+                scheduled  events were published with a delay, and enter the queue when due
 
         Without their key in DOOZER_ENCRYPTION_KEY_FILE, encrypted batches are listed as the
         stream '(encrypted)', and can still be retried and discarded.

@@ -14,7 +14,7 @@ public static class DoozerStateExtensions
 
     /// <summary>Changes and writes the state, and publishes events, so that both happen or neither.</summary>
     /// <param name="state">A state in a Doozer grain storage.</param>
-    /// <param name="change">Changes the state, and calls <see cref="StateCommit.Publish"/>. Change the state nowhere else,
+    /// <param name="change">Changes the state, and calls <c>commit.Publish</c>. Change the state nowhere else,
     /// because another write could save that change without its events.</param>
     /// <remarks>After a failure, including an exception of the callback, the grain is deactivated, and this activation cannot
     /// write the state again.</remarks>

@@ -91,6 +91,13 @@ internal sealed class JointWrite(StateCommitter owner, List<StagedCommit> commit
     private async Task<TransactionResult> SendAsync(
         IDoozer doozer, List<Share> shares, DoozerTransaction state, CancellationToken cancellationToken)
     {
+        // Reading the store's clock takes a write.
+        DateTimeOffset now = default;
+        if (shares.Exists(static share => share.Batches.Exists(static batch => batch.IsDelayed)))
+        {
+            now = await doozer.GetTimeAsync(cancellationToken).ConfigureAwait(false);
+        }
+
         List<DoozerCompare> conditions = [.. state.If];
         List<DoozerWrite> writes = [];
         List<RateLimitLease> rooms = [];
@@ -100,7 +107,7 @@ internal sealed class JointWrite(StateCommitter owner, List<StagedCommit> commit
             {
                 share.Marker = await share.Provider.PrepareAppendAsync().ConfigureAwait(false);
                 conditions.Add(share.Provider.Encryption.ConditionOf(share.Marker));
-                rooms.Add(await share.Provider.Publisher.ReserveAsync(share.AppendTo(writes)).ConfigureAwait(false));
+                rooms.Add(await share.Provider.Publisher.ReserveAsync(share.AppendTo(writes, now)).ConfigureAwait(false));
             }
 
             // A mark's conditions already include its batch.
@@ -150,14 +157,14 @@ internal sealed class JointWrite(StateCommitter owner, List<StagedCommit> commit
         public EncryptionMarker Marker { get; set; } = EncryptionMarker.Missing;
 
         /// <summary>Encodes the batches, and returns what they take of the publisher's window.</summary>
-        public int AppendTo(List<DoozerWrite> writes)
+        public int AppendTo(List<DoozerWrite> writes, DateTimeOffset now)
         {
             var bytes = 0;
             foreach (var batch in Batches)
             {
                 var file = provider.Encryption.Encode(batch.Plain, Marker);
                 bytes += Publisher.Measure(file);
-                writes.Add(new(WriteKind.Append, batch.Queue, file));
+                writes.Add(new(WriteKind.Append, batch.DirectoryAt(now), file));
             }
 
             return bytes;

@@ -14,13 +14,14 @@ public sealed class StateCommit
         "Nothing was written or published, because the commit's callback called OnNextAsync, whose event would not be part of "
         + "the commit. Call commit.Publish instead.";
 
+    private const int MaxDelayDays = 3650;
+
     // A callback is synchronous, and a task that it starts may publish after the commit.
     [ThreadStatic]
     private static StateCommit? _running;
 
     private readonly IServiceProvider _services;
-    private readonly OrderedDictionary<QualifiedStreamId, (StreamAdapter Provider, List<object> Items)> _events =
-        new(StreamIdComparer.Instance);
+    private readonly OrderedDictionary<BatchKey, (StreamAdapter Provider, List<object> Items)> _events = [];
 
     private bool _isClosed;
     private bool _hasPlainPublication;
@@ -31,10 +32,30 @@ public sealed class StateCommit
     /// <param name="stream">A stream that this grain got from a Doozer provider in the store of the state.</param>
     /// <param name="item">The event, which is copied at once.</param>
     /// <exception cref="InvalidOperationException">The stream has another provider, or the callback has returned.</exception>
-    public void Publish<T>(IAsyncStream<T> stream, T item)
+    public void Publish<T>(IAsyncStream<T> stream, T item) => Publish(stream, item, TimeSpan.Zero);
+
+    /// <summary>
+    /// Adds an event that enters its stream after a delay, by the store's clock, and never earlier. It cannot be canceled, so its
+    /// handler checks whether it still applies. The events of one stream with the same delay form one batch.
+    /// </summary>
+    /// <param name="stream">A stream that this grain got from a Doozer provider in the store of the state.</param>
+    /// <param name="item">The event, which is copied at once. Its class must exist until the event is delivered.</param>
+    /// <param name="delay">The time from the start of the commit's write. Zero or less does not delay the event.</param>
+    /// <exception cref="ArgumentOutOfRangeException">The delay is infinite, or exceeds 3,650 days.</exception>
+    /// <exception cref="InvalidOperationException">The stream has another provider, or the callback has returned.</exception>
+    public void Publish<T>(IAsyncStream<T> stream, T item, TimeSpan delay)
     {
         ArgumentNullException.ThrowIfNull(stream);
         ArgumentNullException.ThrowIfNull(item);
+        if (delay == Timeout.InfiniteTimeSpan || delay > TimeSpan.FromDays(MaxDelayDays))
+        {
+            throw new ArgumentOutOfRangeException(
+                nameof(delay),
+                delay,
+                $"The event was not published, because its delay is infinite or exceeds {MaxDelayDays} days. Pass a shorter "
+                    + "delay, or omit an event that is never due.");
+        }
+
         if (_isClosed)
         {
             throw new InvalidOperationException(
@@ -46,7 +67,7 @@ public sealed class StateCommit
         // Orleans' copier would share the lists of an event that is marked as immutable, unlike OnNextAsync.
         var serializer = _services.GetRequiredService<Serializer>();
         var copy = serializer.Deserialize<object>(serializer.SerializeToArray<object>(item))!;
-        var key = new QualifiedStreamId(provider.Name, stream.StreamId);
+        var key = new BatchKey(new(provider.Name, stream.StreamId), delay > TimeSpan.Zero ? delay : TimeSpan.Zero);
         if (!_events.TryGetValue(key, out var batch))
         {
             batch = (provider, []);
@@ -90,10 +111,10 @@ public sealed class StateCommit
         var batches = new OutgoingBatch[commit._events.Count];
         for (var index = 0; index < batches.Length; index++)
         {
-            var (stream, (provider, events)) = commit._events.GetAt(index);
+            var ((stream, delay), (provider, events)) = commit._events.GetAt(index);
             var context = RequestContextExtensions.Export(services.GetRequiredService<DeepCopier>());
             using var span = StreamTracing.StartCreate(provider.Name, stream.StreamId, events.Count);
-            batches[index] = provider.CreateBatch(stream.StreamId, events, context);
+            batches[index] = provider.CreateBatch(stream.StreamId, events, context) with { Delay = delay };
         }
 
         return batches;
@@ -118,5 +139,12 @@ public sealed class StateCommit
         }
 
         return adapter;
+    }
+
+    private readonly record struct BatchKey(QualifiedStreamId Stream, TimeSpan Delay)
+    {
+        public bool Equals(BatchKey other) => Delay == other.Delay && StreamIdComparer.Instance.Equals(Stream, other.Stream);
+
+        public override int GetHashCode() => HashCode.Combine(StreamIdComparer.Instance.GetHashCode(Stream), Delay);
     }
 }

@@ -92,7 +92,7 @@ internal sealed class StreamAdapter : IQueueAdapterFactory, IQueueAdapter, ICont
                 nameof(events));
         }
 
-        var queue = _store.Files.QueueOf((int)_queues.GetQueueForStream(stream).GetNumericId());
+        var queue = (int)_queues.GetQueueForStream(stream).GetNumericId();
         var cause = HandlerRoom.TakeBatch(requestContext);
         var file = BatchFile.Write(stream, events, StreamTracing.AddCurrentSpan(requestContext), _serializer);
         return new(this, queue, file, cause);
@@ -128,12 +128,13 @@ internal sealed class StreamAdapter : IQueueAdapterFactory, IQueueAdapter, ICont
 
     private async Task<Revision> AppendAsync(OutgoingBatch batch)
     {
+        var queue = _store.Files.QueueOf(batch.Queue);
         for (var tries = 0; tries < StreamEncryption.MaxTries; tries++)
         {
             var marker = await PrepareAppendAsync().ConfigureAwait(false);
             var file = _encryption.Encode(batch.Plain, marker);
             var condition = _encryption.ConditionOf(marker);
-            if (await _publisher.TryAppendAsync(batch.Queue, file, condition, batch.Cause).ConfigureAwait(false) is { } revision)
+            if (await _publisher.TryAppendAsync(queue, file, condition, batch.Cause).ConfigureAwait(false) is { } revision)
             {
                 return revision;
             }

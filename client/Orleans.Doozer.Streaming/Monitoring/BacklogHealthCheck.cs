@@ -3,8 +3,8 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Orleans.Doozer.Streaming;
 
 /// <summary>
-/// Reports old and failed events. The result is at worst degraded, because all processes see the same backlog, and restarting
-/// them would not shrink it.
+/// Reports old, overdue and failed events. The result is at worst degraded, because all processes see the same backlog, and
+/// restarting them would not shrink it.
 /// </summary>
 internal sealed class BacklogHealthCheck(IReadOnlyList<StreamStore> stores) : IHealthCheck
 {
@@ -28,6 +28,11 @@ internal sealed class BacklogHealthCheck(IReadOnlyList<StreamStore> stores) : IH
             var totals = StreamTotals.Sum(await BacklogReader.ReadAsync(store, cancellationToken).ConfigureAwait(false));
             var text = $"{store.Files.Root} has {totals.Queued} queued and {totals.Failed} failed batches, and the oldest queued "
                 + $"one is {(long)totals.Age.TotalSeconds} s old";
+            if (totals.OverdueProblem is { } overdue)
+            {
+                text += $"; {overdue}, so {FailureHints.OverdueRemedy}";
+            }
+
             if (totals.Queued > 0 && await BacklogReader.LacksRoomAsync(store, cancellationToken).ConfigureAwait(false))
             {
                 text += $"; a subscriber has no room for its writes, so {FailureHints.RoomRemedy}";

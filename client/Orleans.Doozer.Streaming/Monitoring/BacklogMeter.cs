@@ -30,7 +30,7 @@ internal sealed partial class BacklogMeter : BackgroundService
             "doozer.stream.dropped", "{batch}", "Batches that this silo has deleted because their stream had no subscriber.");
         _gauges =
         [
-            CreateGauge("doozer.stream.age", "s", "Age of the oldest batch in a queue.", static queue => queue.Age.TotalSeconds),
+            CreateGauge("doozer.stream.age", "s", "Age of the oldest batch in a queue.", MeasureAge),
             CreateGauge("doozer.stream.queued", "{batch}", "Batches in a queue.", static queue => queue.Queued),
             CreateGauge(
                 "doozer.stream.failed", "{batch}", "Failed batches of a queue that are kept.", static queue => queue.Failed),
@@ -79,6 +79,10 @@ internal sealed partial class BacklogMeter : BackgroundService
             }
         }
     }
+
+    // A delayed batch counts from its due time, so that an alert on the age also finds one that no silo moves.
+    private static double MeasureAge(StreamTotals queue) =>
+        Math.Max(queue.Age.TotalSeconds, queue.DueFor.GetValueOrDefault().TotalSeconds);
 
     private ObservableGauge<double> CreateGauge(string name, string unit, string description, Func<StreamTotals, double> read) =>
         _meter.CreateObservableGauge(name, () => Observe(read), unit, description);

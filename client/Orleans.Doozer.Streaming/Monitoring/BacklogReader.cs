@@ -38,6 +38,12 @@ internal sealed class BacklogReader(IDoozer doozer) : IStreamDirectories
         return page.Entries.FirstOrDefault()?.Time;
     }
 
+    public async Task<string?> FindNextAsync(string glob, string? after, CancellationToken cancellationToken)
+    {
+        var page = await doozer.ReadPageAsync(glob, after, limit: 1, cancellationToken: cancellationToken).ConfigureAwait(false);
+        return page.Entries.FirstOrDefault()?.Path;
+    }
+
     private static async Task<T> ReadInTimeAsync<T>(
         StreamStore store, Func<CancellationToken, Task<T>> read, CancellationToken cancellationToken)
     {

@@ -10,7 +10,7 @@ public static class DoozerStreamHealthExtensions
 {
     /// <summary>
     /// Adds a health check that is degraded, and never unhealthy, if a provider of this process has failed events, has an event
-    /// that is older than a minute, or cannot read its store.
+    /// that has been queued or due for over a minute, or cannot read its store.
     /// </summary>
     public static IHealthChecksBuilder AddDoozerStreams(
         this IHealthChecksBuilder builder, string name = "doozer-streams", IEnumerable<string>? tags = null)

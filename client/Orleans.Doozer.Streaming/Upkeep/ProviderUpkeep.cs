@@ -37,8 +37,13 @@ internal sealed partial class ProviderUpkeep(IServiceProvider services, string p
         Repeat("delete the records of removed events", CleanReasonsAsync, Interval);
         Repeat("delete the marks of delivered events", CleanMarksAsync, Interval);
         Repeat("remove the producers of earlier releases from PubSubStore", CleanProducersAsync, CleanupRetryInterval);
+        Repeat("move its delayed events to their queues", MoveDelayedAsync, BusyInterval);
         return Task.CompletedTask;
     }
+
+    private Task MoveDelayedAsync() =>
+        new DelayedSchedule(Store.Client, Store.Files, Store.Time, () => Survey.GetRoles().IsCleaner(Survey.Self))
+            .RunAsync(_stopping.Token);
 
     private async Task CleanReasonsAsync()
     {

@@ -3,8 +3,14 @@ namespace Orleans.Doozer;
 /// <summary>The purpose of a transaction, in ascending order of its <see cref="Ceiling"/>.</summary>
 internal enum WriteClass
 {
+    /// <summary>Adds a publisher's events, of which some are delayed.</summary>
+    DelayedPublication,
+
     /// <summary>Adds a publisher's events, or the record of a failure.</summary>
     Publication,
+
+    /// <summary>Adds events, of which some are delayed, while a subscriber handles a queued batch.</summary>
+    DelayedHandlerPublication,
 
     /// <summary>Adds events while a subscriber handles a queued batch.</summary>
     HandlerPublication,
@@ -64,7 +70,7 @@ internal static class WriteClasses
     private static WriteClass Of(DoozerWrite[] writes, DoozerCompare[] conditions)
     {
         var lowest = WriteClass.Release;
-        for (var i = 0; i < writes.Length && lowest != WriteClass.Publication; i++)
+        for (var i = 0; i < writes.Length && lowest != WriteClass.DelayedPublication; i++)
         {
             lowest = Min(lowest, Of(writes[i], writes.AsSpan(i + 1), conditions));
         }
@@ -88,7 +94,7 @@ internal static class WriteClasses
 
         if (DoozerPath.IsAtOrBelow(path, OrleansFiles.Streams))
         {
-            return OfStreamFile(write.Kind, StreamPath.IsQueued(path), Array.Exists(conditions, RequiresQueuedBatch));
+            return OfStreamFile(write.Kind, path, Array.Exists(conditions, RequiresQueuedBatch));
         }
 
         if (!write.Lease.IsNone && OrleansFiles.IsCleared(path, write.Value.Span))
@@ -107,8 +113,14 @@ internal static class WriteClasses
     }
 
     // A write that requires a queued batch helps to finish events which the store has already accepted.
-    private static WriteClass OfStreamFile(WriteKind kind, bool isQueued, bool requiresQueuedBatch)
+    private static WriteClass OfStreamFile(WriteKind kind, string path, bool requiresQueuedBatch)
     {
+        if (kind == WriteKind.Append && DelayedBatches.Contains(path))
+        {
+            return requiresQueuedBatch ? WriteClass.DelayedHandlerPublication : WriteClass.DelayedPublication;
+        }
+
+        var isQueued = StreamPath.IsQueued(path);
         if (kind == WriteKind.Append)
         {
             return isQueued && requiresQueuedBatch ? WriteClass.HandlerPublication : WriteClass.Publication;

@@ -61,6 +61,9 @@ internal sealed class BatchDetails
     /// <inheritdoc cref="BatchReport.Published"/>
     public DateTimeOffset? Published => _batch.Published;
 
+    /// <inheritdoc cref="BatchReport.Due"/>
+    public DateTimeOffset? Due => _batch.Due;
+
     public int Bytes => _batch.Bytes;
 
     /// <summary>Gets the ID of the publisher's trace, if its request context has a W3C <c>traceparent</c>.</summary>

@@ -4,15 +4,21 @@ namespace Orleans.Doozer;
 internal sealed class BatchReport(StreamPath location, DoozerEntry file)
 {
     /// <summary>
-    /// Gets the file's name without leading zeros. It is unique in a store, and stays when the batch fails or returns.
+    /// Gets the file's name without leading zeros. It is unique in a store, and stays when the batch fails or returns. A delayed
+    /// batch gets another one in its queue.
     /// </summary>
     public string Id => IdOf(location.Name);
 
     public string Path { get; } = file.Path;
 
-    /// <summary>Gets <c>failed</c>, <c>blocking</c>, <c>waiting</c>, or <c>queued</c> for a batch without a known problem.</summary>
+    /// <summary>
+    /// Gets <c>failed</c>, <c>blocking</c>, <c>waiting</c>, or <c>queued</c> for a batch without a known problem. A delayed batch
+    /// is <c>scheduled</c> or <c>overdue</c> until it enters its queue.
+    /// </summary>
     public string State => this switch
     {
+        { IsOverdue: true } => "overdue",
+        { IsScheduled: true } => "scheduled",
         { IsFailed: true } => "failed",
         { IsBlocking: true } => "blocking",
         { IsWaiting: true } => "waiting",
@@ -21,6 +27,9 @@ internal sealed class BatchReport(StreamPath location, DoozerEntry file)
 
     /// <summary>Gets the time of publication. A failed batch without a record has the time of its failure instead.</summary>
     public DateTimeOffset? Published { get; internal set; } = file.Time;
+
+    /// <inheritdoc cref="StreamPath.Due"/>
+    public DateTimeOffset? Due => location.Due;
 
     public int Bytes { get; } = file.Value.Length;
 
@@ -32,6 +41,14 @@ internal sealed class BatchReport(StreamPath location, DoozerEntry file)
     internal Revision Revision { get; } = file.Revision;
 
     internal bool IsFailed => location.IsFailed;
+
+    internal bool IsQueued => !IsFailed && !IsScheduled;
+
+    /// <summary>Gets whether the batch is delayed, and has not entered its queue, even if it is overdue.</summary>
+    internal bool IsScheduled => Due is not null;
+
+    /// <summary>Gets whether a silo should have moved the batch to its queue long ago.</summary>
+    internal bool IsOverdue { get; init; }
 
     /// <summary>Gets whether the batch is queued, and a silo has recorded that a subscriber fails to handle it.</summary>
     internal bool IsBlocking => !IsFailed && Records.Count > 0 && !IsWaiting;

@@ -8,6 +8,10 @@ internal static class FailureHints
         "its events wait, and do not fail; add room to the store or the token's quota, delete other data, or discard queued "
         + "batches by their IDs";
 
+    /// <summary>The remedy for delayed batches that are overdue.</summary>
+    public const string OverdueRemedy =
+        "check that a silo of a release with delayed events runs and adds this provider; its log has any other cause";
+
     /// <summary>Determines whether the subscriber may still be running, in which case a discard does not release it.</summary>
     public static bool IsUnanswered(this Failure failure) => failure.Cause is FailureCause.Slow or FailureCause.TimedOut;
 

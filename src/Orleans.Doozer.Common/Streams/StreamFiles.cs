@@ -38,6 +38,9 @@ internal sealed class StreamFiles
 
     public string Blocked => $"{Root}/blocked";
 
+    /// <summary>Gets the directory of the <see cref="DelayedBatches"/>.</summary>
+    public string Delayed => $"{Root}/{DelayedBatches.DirectoryName}";
+
     public string Marks => $"{Root}/{MarksName}";
 
     /// <summary>Gets the glob of the paths from <see cref="RoomRecordOf"/>.</summary>

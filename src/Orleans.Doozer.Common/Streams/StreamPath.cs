@@ -8,12 +8,20 @@ namespace Orleans.Doozer;
 /// <param name="IsRecord">Whether the file is a <see cref="FailureRecord"/> of the batch.</param>
 internal readonly record struct StreamPath(string Root, int Queue, string Name, bool IsFailed, bool IsRecord = false)
 {
+    /// <summary>Gets when one of the <see cref="DelayedBatches"/> is due, or null for a queued or failed batch.</summary>
+    public DateTimeOffset? Due { get; private init; }
+
     public StreamFiles Files => StreamFiles.At(Root);
 
     public string Queued => $"{Root}/{Queue}/{Name}";
 
     /// <summary>Gets the path of the batch.</summary>
-    public string Batch => IsFailed ? Files.FailedPathOf(Queued) : Queued;
+    public string Batch => this switch
+    {
+        { Due: { } due } => $"{DelayedBatches.DirectoryOf(Root, Queue, due)}/{Name}",
+        { IsFailed: true } => Files.FailedPathOf(Queued),
+        _ => Queued,
+    };
 
     /// <summary>Gets the directory of the batch's records.</summary>
     public string Records => IsFailed ? Files.ReasonsOf(Queued) : Files.BlockagesOf(Queued);
@@ -45,6 +53,7 @@ internal readonly record struct StreamPath(string Root, int Queue, string Name, 
         {
             6 => Create(path, parts, queueAt: 4, isFailed: false, isRecord: false),
             7 when text[parts[4]] is "failed" => Create(path, parts, queueAt: 5, isFailed: true, isRecord: false),
+            7 when text[parts[4]] is DelayedBatches.DirectoryName => CreateDelayed(path, parts),
             8 when text[parts[4]] is "blocked" => Create(path, parts, queueAt: 5, isFailed: false, isRecord: true),
             9 when text[parts[4]] is "failed" && text[parts[5]] is "reasons" =>
                 Create(path, parts, queueAt: 6, isFailed: true, isRecord: true),
@@ -53,6 +62,17 @@ internal readonly record struct StreamPath(string Root, int Queue, string Name, 
     }
 
     private static bool IsQueueNumber(char digit) => digit - '0' is >= 0 and < StreamFiles.QueueCount;
+
+    private static StreamPath? CreateDelayed(string path, ReadOnlySpan<Range> parts)
+    {
+        var directory = path.AsSpan(parts[5]);
+        if (DelayedBatches.FindDue(directory) is not { } due || !IsQueueNumber(directory[^1]))
+        {
+            return null;
+        }
+
+        return new(path[..parts[3].End], directory[^1] - '0', path[parts[6]], IsFailed: false) { Due = due };
+    }
 
     private static StreamPath? Create(string path, ReadOnlySpan<Range> parts, int queueAt, bool isFailed, bool isRecord)
     {

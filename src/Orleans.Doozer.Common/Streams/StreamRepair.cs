@@ -167,7 +167,7 @@ internal sealed class StreamRepair(
     private async Task<DoozerEntry?> ReadAsync(BatchReport batch, CancellationToken cancellationToken)
     {
         var file = await readAsync(batch.Path, cancellationToken).ConfigureAwait(false);
-        if (file is not null || batch.IsFailed)
+        if (file is not null || !batch.IsQueued)
         {
             return file;
         }

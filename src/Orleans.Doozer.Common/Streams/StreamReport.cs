@@ -1,8 +1,8 @@
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Describes a stream that has queued or failed batches. The tools use their machine's clock, because reading the cluster's
-/// clock takes a write. The public properties are the fields of <c>doozer streams --json</c>.
+/// Describes a stream that has queued, failed or delayed batches. The tools use their machine's clock, because reading the
+/// cluster's clock takes a write. The public properties are the fields of <c>doozer streams --json</c>.
 /// </summary>
 internal sealed class StreamReport
 {
@@ -13,7 +13,10 @@ internal sealed class StreamReport
         Stream = stream;
         Batches = batches;
         Failed = batches.Count(static batch => batch.IsFailed);
-        var first = batches.Find(static batch => !batch.IsFailed);
+        Scheduled = batches.Count(static batch => batch.IsScheduled);
+        Overdue = batches.Count(static batch => batch.IsOverdue);
+        NextDue = batches.Min(static batch => batch.Due);
+        var first = batches.Find(static batch => batch.IsQueued);
         Age = StreamTotals.AgeOf(first?.Published, now);
         Blocker = batches.Find(static batch => batch.IsBlocking);
         Stuck = Blocker ?? batches.Find(static batch => batch.IsWaiting);
@@ -28,20 +31,34 @@ internal sealed class StreamReport
     /// <summary>Gets the <see cref="StreamName"/>.</summary>
     public string Stream { get; }
 
-    /// <summary>Gets the first of <c>blocked</c>, <c>failed</c>, <c>delayed</c> and <c>queued</c> that applies.</summary>
+    /// <summary>
+    /// Gets the first of <c>blocked</c>, <c>failed</c>, <c>overdue</c>, <c>delayed</c>, <c>queued</c> and <c>scheduled</c> that
+    /// applies.
+    /// </summary>
     public string Status => this switch
     {
         { Stuck: not null } => "blocked",
         { Failed: > 0 } => "failed",
+        { Overdue: > 0 } => "overdue",
         { IsDelayed: true } => "delayed",
-        _ => "queued",
+        { Backlog: > 0 } => "queued",
+        _ => "scheduled",
     };
 
     /// <summary>Gets the number of queued batches.</summary>
-    public int Backlog => Batches.Count - Failed;
+    public int Backlog => Batches.Count - Failed - Scheduled;
 
     /// <summary>Gets the number of failed batches.</summary>
     public int Failed { get; }
+
+    /// <summary>Gets the number of delayed batches that have not entered the queue.</summary>
+    public int Scheduled { get; }
+
+    /// <summary>Gets how many of those have been due for more than a minute.</summary>
+    public int Overdue { get; }
+
+    /// <summary>Gets when the first of them is due, or null.</summary>
+    public DateTimeOffset? NextDue { get; }
 
     /// <summary>Gets the age of the first queued batch, or null if there is no backlog.</summary>
     public long? AgeSeconds => Backlog > 0 ? (long)Age.TotalSeconds : null;
@@ -56,7 +73,7 @@ internal sealed class StreamReport
 
     internal StreamFiles Files { get; }
 
-    /// <summary>Gets the queued and failed batches, in the order of publication.</summary>
+    /// <summary>Gets the queued and failed batches in the order of publication, and then the delayed ones.</summary>
     internal IReadOnlyList<BatchReport> Batches { get; }
 
     internal TimeSpan Age { get; }
@@ -70,5 +87,5 @@ internal sealed class StreamReport
 
     internal Failure? LastFailure { get; }
 
-    internal bool NeedsAttention => Stuck is not null || Failed > 0 || IsDelayed;
+    internal bool NeedsAttention => Stuck is not null || Failed > 0 || Overdue > 0 || IsDelayed;
 }

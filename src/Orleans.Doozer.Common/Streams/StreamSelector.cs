@@ -62,13 +62,19 @@ internal sealed record StreamSelector(string? Batch = null, string? Stream = nul
     /// <summary>
     /// Returns the batches to delete. Queued batches are mostly healthy, so by default they are taken only if they are named, or
     /// block the named stream for a readable reason. All streams give only their failed batches, because an outage blocks many.
+    /// A delayed batch is no part of a backlog, and is taken only if it is named.
     /// </summary>
     public List<SelectedBatch> FindToDiscard(IEnumerable<StreamReport> streams, bool includesQueued)
     {
         var batches = FindBatches(streams);
-        if (includesQueued || Batch is not null)
+        if (Batch is not null)
         {
             return batches;
+        }
+
+        if (includesQueued)
+        {
+            return batches.FindAll(static selected => !selected.Batch.IsScheduled);
         }
 
         var isOneStream = Stream is not null && StreamName.IsKnown(Stream);

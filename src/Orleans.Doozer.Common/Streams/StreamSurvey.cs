@@ -66,7 +66,8 @@ internal sealed class StreamSurvey(StreamValueDecoder decode, DateTimeOffset now
         var stream = StreamName.Of(header, file.Value.Span, isDecoded: plain is not null);
         ref var batches = ref CollectionsMarshal.GetValueRefOrAddDefault(provider.Streams, stream, out _);
         batches ??= [];
-        batches.Add(new(path with { Root = provider.Files.Root }, file));
+        var isOverdue = StreamTotals.IsDelay(StreamTotals.AgeOf(path.Due, now));
+        batches.Add(new(path with { Root = provider.Files.Root }, file) { IsOverdue = isOverdue });
     }
 
     /// <summary>Returns the streams. Those that need attention come first, and then those with the oldest backlog.</summary>
@@ -77,7 +78,7 @@ internal sealed class StreamSurvey(StreamValueDecoder decode, DateTimeOffset now
         {
             foreach (var (stream, batches) in streams)
             {
-                batches.Sort(static (left, right) => string.CompareOrdinal(left.Location.Name, right.Location.Name));
+                batches.Sort(CompareDelivery);
                 batches.ForEach(AttachRecords);
                 reports.Add(new(files, stream, batches, now));
             }
@@ -87,12 +88,24 @@ internal sealed class StreamSurvey(StreamValueDecoder decode, DateTimeOffset now
         return reports;
     }
 
+    // Delayed batches follow the others, in the order in which they will enter the queue.
+    private static int CompareDelivery(BatchReport left, BatchReport right)
+    {
+        var order = Nullable.Compare(left.Due, right.Due);
+        return order == 0 ? string.CompareOrdinal(left.Location.Name, right.Location.Name) : order;
+    }
+
     private static int CompareUrgency(StreamReport left, StreamReport right)
     {
         var order = RankOf(left) - RankOf(right);
         if (order == 0)
         {
             order = right.Age.CompareTo(left.Age);
+        }
+
+        if (order == 0)
+        {
+            order = Nullable.Compare(left.NextDue, right.NextDue);
         }
 
         if (order == 0)
@@ -108,7 +121,9 @@ internal sealed class StreamSurvey(StreamValueDecoder decode, DateTimeOffset now
     {
         { Stuck: not null } => 0,
         { Failed: > 0 } => 1,
-        _ => 2,
+        { Overdue: > 0 } => 2,
+        { Backlog: > 0 } => 3,
+        _ => 4,
     };
 
     private static Failure Summarize(IReadOnlyList<Failure> failures)

@@ -8,6 +8,9 @@ internal interface IStreamDirectories
 
     /// <summary>Returns the time of a directory's first file, or null if it has none.</summary>
     Task<DateTimeOffset?> FindFirstTimeAsync(string directory, CancellationToken cancellationToken);
+
+    /// <summary>Returns the first path that matches a glob and follows a path, or null.</summary>
+    Task<string?> FindNextAsync(string glob, string? after, CancellationToken cancellationToken);
 }
 
 /// <summary>
@@ -21,12 +24,30 @@ internal sealed record StreamTotals(int Queued, TimeSpan Age, int Failed)
 {
     private static readonly TimeSpan DelayedAfter = TimeSpan.FromMinutes(1);
 
+    /// <summary>
+    /// Gets how long a provider's first delayed batch has been due. It is zero before that time, and null without such a batch.
+    /// Only that batch's queue has it, because finding the first one of each queue would take a scan.
+    /// </summary>
+    public TimeSpan? DueFor { get; init; }
+
     public bool IsDelayed => IsDelay(Age);
 
-    public bool NeedsAttention => IsDelayed || Failed > 0;
+    public bool IsOverdue => IsDelay(DueFor.GetValueOrDefault());
+
+    public bool NeedsAttention => IsDelayed || IsOverdue || Failed > 0;
+
+    /// <summary>Gets a clause on the overdue batches, or null if there are none.</summary>
+    public string? OverdueProblem =>
+        IsOverdue ? $"a delayed batch is overdue by {(long)DueFor.GetValueOrDefault().TotalSeconds} s" : null;
 
     /// <summary>Gets why the streams need attention, as a clause without a remedy, or null.</summary>
-    public string? Problem
+    public string? Problem => (QueueProblem, OverdueProblem) switch
+    {
+        ({ } queue, { } overdue) => $"{queue}, and {overdue}",
+        var (queue, overdue) => queue ?? overdue,
+    };
+
+    private string? QueueProblem
     {
         get
         {
@@ -54,17 +75,28 @@ internal sealed record StreamTotals(int Queued, TimeSpan Age, int Failed)
         var sum = new StreamTotals(0, TimeSpan.Zero, 0);
         foreach (var part in parts)
         {
-            sum = new(sum.Queued + part.Queued, part.Age > sum.Age ? part.Age : sum.Age, sum.Failed + part.Failed);
+            sum = new(sum.Queued + part.Queued, part.Age > sum.Age ? part.Age : sum.Age, sum.Failed + part.Failed)
+            {
+                DueFor = sum.DueFor ?? part.DueFor,
+            };
         }
 
         return sum;
     }
 
     /// <summary>Returns the totals of a provider's queues, in the order of their numbers.</summary>
-    public static Task<StreamTotals[]> ReadAsync(
+    public static async Task<StreamTotals[]> ReadAsync(
         IStreamDirectories store, StreamFiles files, DateTimeOffset now, CancellationToken cancellationToken)
     {
-        return Task.WhenAll(Enumerable.Range(0, StreamFiles.QueueCount).Select(ReadQueueAsync));
+        var queues = await Task.WhenAll(Enumerable.Range(0, StreamFiles.QueueCount).Select(ReadQueueAsync)).ConfigureAwait(false);
+        var next = await DelayedBatches.FindFirstAsync(files, (glob, after) => store.FindNextAsync(glob, after, cancellationToken))
+            .ConfigureAwait(false);
+        if (next is { } delayed)
+        {
+            queues[delayed.Queue] = queues[delayed.Queue] with { DueFor = AgeOf(delayed.Due, now) };
+        }
+
+        return queues;
 
         async Task<StreamTotals> ReadQueueAsync(int queue)
         {

@@ -60,7 +60,7 @@ internal sealed class CapacityAdmission
             return CapacityVerdict.Later;
         }
 
-        if (!MemoryCost.Enlarges(store.Current, command.Transaction))
+        if (!Enlarges(store.Current, command.Transaction))
         {
             // The command frees as much as it adds, but a pending one may have claimed the same space.
             return pendingBytes == 0 ? CapacityVerdict.Fits : CapacityVerdict.Later;
@@ -101,6 +101,10 @@ internal sealed class CapacityAdmission
 
         return null;
     }
+
+    // A delayed batch's move may create its queue's directory, of which a provider has only a few.
+    private static bool Enlarges(StoreView view, DoozerTransaction transaction) =>
+        DelayedBatches.IsMove(transaction) ? NetGrowth.EnlargesSize(view, transaction) : MemoryCost.Enlarges(view, transaction);
 
     // The margins here and in IsAmple keep a store at its limit from logging a new one after every write.
     private static VersionLimit? FindLimit(VersionTable table, CapacityShare share, long wantedBytes)

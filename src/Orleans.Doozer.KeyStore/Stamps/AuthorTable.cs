@@ -45,6 +45,7 @@ internal sealed class AuthorTable
         {
             _bytes[number].Bytes = other._bytes[number].Bytes;
             _bytes[number].StreamBytes = other._bytes[number].StreamBytes;
+            _bytes[number].DelayedBytes = other._bytes[number].DelayedBytes;
         }
     }
 
@@ -55,6 +56,9 @@ internal sealed class AuthorTable
 
     /// <summary>Returns the part of <see cref="BytesOf"/> for the files of streams.</summary>
     public long StreamBytesOf(string name) => FindUsage(name)?.StreamBytes ?? 0;
+
+    /// <summary>Returns the part of <see cref="StreamBytesOf"/> for delayed batches.</summary>
+    public long DelayedBytesOf(string name) => FindUsage(name)?.DelayedBytes ?? 0;
 
     /// <summary>
     /// Returns the id of a name, or 0 for null. A newly assigned id applies from revision <paramref name="next"/> on.
@@ -134,6 +138,11 @@ internal sealed class AuthorTable
         {
             _bytes[number].StreamBytes += bytes;
         }
+
+        if (DelayedBatches.Contains(path))
+        {
+            _bytes[number].DelayedBytes += bytes;
+        }
     }
 
     private int FindFree()
@@ -155,5 +164,7 @@ internal sealed class AuthorTable
         public long Bytes { get => Volatile.Read(ref field); set; }
 
         public long StreamBytes { get => Volatile.Read(ref field); set; }
+
+        public long DelayedBytes { get => Volatile.Read(ref field); set; }
     }
 }

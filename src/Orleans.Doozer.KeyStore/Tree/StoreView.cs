@@ -76,6 +76,9 @@ public sealed class StoreView
     /// <summary>Returns the part of <see cref="BytesOf"/> for the files of streams.</summary>
     public long StreamBytesOf(string author) => Authors.StreamBytesOf(author);
 
+    /// <summary>Returns the part of <see cref="StreamBytesOf"/> for delayed batches.</summary>
+    public long DelayedBytesOf(string author) => Authors.DelayedBytesOf(author);
+
     /// <summary>Returns a file's lease, or none if the file is missing or is not ephemeral.</summary>
     public LeaseId LeaseOf(string path) => Find(path).File.Lease;
 

@@ -27,7 +27,7 @@ internal sealed record StoreCapacity(CapacityResource Resource, long UsedBytes, 
     internal bool LimitsTokens { get; init; }
 
     /// <summary>Gets the part of the use for the files of streams.</summary>
-    internal long StreamBytes { get; init; }
+    internal StreamUse Streams { get; init; }
 
     /// <summary>Gets whether the disk has no room for a snapshot, so that deleting files would only lengthen the log.</summary>
     internal bool NeedsDiskSpace { get; private init; }
@@ -46,7 +46,7 @@ internal sealed record StoreCapacity(CapacityResource Resource, long UsedBytes, 
     {
         get
         {
-            var percent = LimitBytes > 0 ? 100.0 * Ceiling.Project(UsedBytes, StreamBytes) / WriterLimitBytes : 0;
+            var percent = LimitBytes > 0 ? 100.0 * Ceiling.Project(UsedBytes, Streams) / WriterLimitBytes : 0;
             return Math.Max(percent, Percent);
         }
     }
@@ -93,13 +93,19 @@ internal sealed record StoreCapacity(CapacityResource Resource, long UsedBytes, 
     {
         get
         {
-            if (StreamBytes <= UsedBytes / 100)
+            if (Streams.Bytes <= UsedBytes / 100)
             {
                 return null;
             }
 
-            return $"{ByteSize.Format(StreamBytes)} of stream events count {Ceiling.StreamGrowth} times, to leave room for their "
-                + $"delivery, so the projected use is {(long)ProjectedPercent}%";
+            if (Streams.IsMostlyDelayed)
+            {
+                return $"{ByteSize.Format(Streams.DelayedBytes)} of delayed stream events count {Ceiling.DelayedWeight} times, to "
+                    + $"leave half of the backlog's room to others, so the projected use is {(long)ProjectedPercent}%";
+            }
+
+            return $"{ByteSize.Format(Streams.Bytes)} of stream events count {Ceiling.StreamGrowth} times, to leave room for "
+                + $"their delivery, so the projected use is {(long)ProjectedPercent}%";
         }
     }
 
@@ -118,11 +124,14 @@ internal sealed record StoreCapacity(CapacityResource Resource, long UsedBytes, 
     internal bool HasReached(Ceiling ceiling)
     {
         var limit = ceiling.IsForStreams ? WriterLimitBytes : LimitBytes;
-        return LimitBytes > 0 && (IsFull || ceiling.IsReached(UsedBytes, StreamBytes, limit));
+        return LimitBytes > 0 && (IsFull || ceiling.IsReached(UsedBytes, Streams, limit));
     }
 
+    /// <inheritdoc cref="Ceiling.IsReachedByDelays"/>
+    internal bool HasReachedByDelays(Ceiling ceiling) => ceiling.IsReachedByDelays(UsedBytes, Streams, WriterLimitBytes);
+
     /// <summary>Describes a disk. Without room for a snapshot, it takes no more data, whatever its share is.</summary>
-    internal static StoreCapacity OfDisk(long usedBytes, long limitBytes, bool needsSpace, long streamBytes = 0)
+    internal static StoreCapacity OfDisk(long usedBytes, long limitBytes, bool needsSpace, StreamUse streams = default)
     {
         if (needsSpace)
         {
@@ -130,6 +139,9 @@ internal sealed record StoreCapacity(CapacityResource Resource, long UsedBytes, 
         }
 
         // The memory of the streams' files stands for their part of a snapshot, which is smaller.
-        return new(CapacityResource.Disk, usedBytes, limitBytes) { StreamBytes = Math.Min(streamBytes, usedBytes) };
+        return new(CapacityResource.Disk, usedBytes, limitBytes)
+        {
+            Streams = new(Math.Min(streams.Bytes, usedBytes), Math.Min(streams.DelayedBytes, usedBytes)),
+        };
     }
 }

@@ -57,20 +57,22 @@ internal sealed record StoreUsage(StoreCapacity Size, StoreCapacity Memory, Stor
             return null;
         }
 
+        var streamMemory = new StreamUse(report.StreamMemoryBytes, report.DelayedMemoryBytes);
         return new(
             new(CapacityResource.Size, report.Bytes, report.MaxBytes)
             {
                 LimitsTokens = report.HasTokens,
-                StreamBytes = report.StreamBytes,
+                Streams = new(report.StreamBytes, report.DelayedBytes),
             },
-            new(CapacityResource.Memory, report.MemoryBytes, report.MaxMemoryBytes) { StreamBytes = report.StreamMemoryBytes },
-            StoreCapacity.OfDisk(report.DiskBytes, report.MaxDiskBytes, report.NeedsDiskSpace, report.StreamMemoryBytes),
+            new(CapacityResource.Memory, report.MemoryBytes, report.MaxMemoryBytes) { Streams = streamMemory },
+            StoreCapacity.OfDisk(report.DiskBytes, report.MaxDiskBytes, report.NeedsDiskSpace, streamMemory),
             report.DiskFull);
     }
 
     private static StoreCapacity WithUseOfAtLeast(StoreCapacity use, StoreCapacity recent) => use with
     {
         UsedBytes = Math.Max(use.UsedBytes, recent.UsedBytes),
-        StreamBytes = Math.Max(use.StreamBytes, recent.StreamBytes),
+        Streams = new(
+            Math.Max(use.Streams.Bytes, recent.Streams.Bytes), Math.Max(use.Streams.DelayedBytes, recent.Streams.DelayedBytes)),
     };
 }

@@ -191,6 +191,14 @@ public sealed record NodeStatus
     [Id(58)]
     internal long StreamMemoryBytes { get; init; }
 
+    /// <summary>Gets the part of <see cref="StreamBytes"/> for delayed batches.</summary>
+    [Id(111)]
+    internal long DelayedBytes { get; init; }
+
+    /// <summary>Gets the part of <see cref="StreamMemoryBytes"/> for delayed batches.</summary>
+    [Id(112)]
+    internal long DelayedMemoryBytes { get; init; }
+
     /// <summary>Gets a sentence on the progress of a long catch-up, or null if there is none.</summary>
     [Id(35)]
     public string? CatchUp { get; init; }
@@ -271,9 +279,9 @@ public sealed record NodeStatus
 
     /// <summary>Gets the use of each resource.</summary>
     internal StoreUsage Usage => new(
-        new(CapacityResource.Size, Bytes, MaxBytes) { LimitsTokens = HasTokens, StreamBytes = StreamBytes },
-        new(CapacityResource.Memory, MemoryBytes, MaxMemoryBytes) { StreamBytes = StreamMemoryBytes },
-        StoreCapacity.OfDisk(DiskBytes, MaxDiskBytes, NeedsDiskSpace, StreamMemoryBytes),
+        new(CapacityResource.Size, Bytes, MaxBytes) { LimitsTokens = HasTokens, Streams = new(StreamBytes, DelayedBytes) },
+        new(CapacityResource.Memory, MemoryBytes, MaxMemoryBytes) { Streams = new(StreamMemoryBytes, DelayedMemoryBytes) },
+        StoreCapacity.OfDisk(DiskBytes, MaxDiskBytes, NeedsDiskSpace, new(StreamMemoryBytes, DelayedMemoryBytes)),
         IsDiskFull);
 
     /// <summary>Gets whether the node can persist its votes.</summary>

@@ -31,6 +31,7 @@ internal sealed record TokenUsage(string Name, long Bytes, TokenLimits Limits)
     {
         var author = AuthorName.OfToken(name);
         var bytes = view.BytesOf(author);
-        return new(name, bytes, LimitsOf(view, name)) { ProjectedBytes = Ceiling.Project(bytes, view.StreamBytesOf(author)) };
+        var streams = new StreamUse(view.StreamBytesOf(author), view.DelayedBytesOf(author));
+        return new(name, bytes, LimitsOf(view, name)) { ProjectedBytes = Ceiling.Project(bytes, streams) };
     }
 }

@@ -1,4 +1,5 @@
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Operations.Console;
 using Orleans.Doozer.Operations.Health;
 using Orleans.Doozer.Runtime.Access;
 
@@ -17,6 +18,8 @@ internal static class AdmissionPolicy
         "repair the subscribers, and retry or discard failed events ('doozer streams' lists the contents of "
         + OrleansFiles.Streams + ")";
 
+    private const string DelayRemedy = "wait until some are due, or discard some ('doozer streams' lists them)";
+
     /// <summary>Returns why a store refuses a write whose ceiling lies below its limits, or null if it does not.</summary>
     public static string? CheckCeiling(StoreView view, DoozerTransaction transaction, Ceiling ceiling, StoreUsage usage)
     {
@@ -33,6 +36,13 @@ internal static class AdmissionPolicy
         if (!EnlargesStreams(view, transaction))
         {
             return null;
+        }
+
+        if (capacity.HasReachedByDelays(ceiling))
+        {
+            return $"the store has no room for more delayed events: they take {ByteSize.Format(capacity.Streams.DelayedBytes)}, "
+                + $"which is half of the room for a backlog; it uses {capacity.Description}; nothing was changed; {DelayRemedy}, "
+                + $"or {capacity.Enlargement}";
         }
 
         var backlog = ceiling.IsProjected && capacity.Backlog is { } clause ? $"; {clause}" : "";
@@ -70,14 +80,28 @@ internal static class AdmissionPolicy
             return null;
         }
 
+        // A delayed batch takes its room with it to its queue.
+        if (DelayedBatches.IsMove(transaction) && growth <= QuotaGrowth.Freed(view, transaction, author))
+        {
+            return null;
+        }
+
         var used = view.BytesOf(author);
-        var streams = view.StreamBytesOf(author);
+        var streams = new StreamUse(view.StreamBytesOf(author), view.DelayedBytesOf(author));
         if (ceiling.IsForStreams && EnlargesStreams(view, transaction))
         {
+            if (ceiling.IsReachedByDelays(used, streams, quota))
+            {
+                return new(
+                    $"has {streams.DelayedBytes} bytes of delayed events, which is half of the room for a backlog in its quota "
+                        + $"of {quota} bytes",
+                    DelayRemedy);
+            }
+
             if (ceiling.IsReached(used, streams, quota))
             {
                 var backlog =
-                    ceiling.IsProjected ? $", of which {streams} for stream events count {Ceiling.StreamGrowth} times" : "";
+                    ceiling.IsProjected ? $", of which {streams.Bytes} for stream events count {Ceiling.StreamGrowth} times" : "";
                 var limit = $"{ceiling.Percent}% of its quota of {quota} bytes";
                 return new($"uses {used} bytes{backlog}, and such writes of streams stop at {limit}", StreamRemedy);
             }

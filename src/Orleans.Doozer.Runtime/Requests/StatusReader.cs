@@ -21,14 +21,14 @@ internal sealed class StatusReader(ReplicaHost host, ReplicaServices services)
         var view = machine?.Current;
 
         // A relay into this store is a publisher here. If another store's backlog counted, it would refuse its own relay.
-        var streamMemory = machine?.StreamMemoryBytes ?? 0;
+        var streamMemory = new StreamUse(machine?.StreamMemoryBytes ?? 0, machine?.DelayedMemoryBytes ?? 0);
         return new(
             new(CapacityResource.Size, view?.SizeBytes ?? 0, services.Options.MaxStoreBytes)
             {
                 LimitsTokens = HasTokens(view),
-                StreamBytes = machine?.StreamBytes ?? 0,
+                Streams = new(machine?.StreamBytes ?? 0, machine?.DelayedBytes ?? 0),
             },
-            new(CapacityResource.Memory, memory.RequiredBytes, memory.MaxDataBytes) { StreamBytes = streamMemory },
+            new(CapacityResource.Memory, memory.RequiredBytes, memory.MaxDataBytes) { Streams = streamMemory },
             StoreCapacity.OfDisk(disk.RequiredBytes, LimitOf(disk), disk.NeedsDiskSpace, streamMemory),
             services.Journal.IsFull);
     }
@@ -100,6 +100,8 @@ internal sealed class StatusReader(ReplicaHost host, ReplicaServices services)
             HasTokens = HasTokens(view),
             StreamBytes = machine?.StreamBytes ?? 0,
             StreamMemoryBytes = machine?.StreamMemoryBytes ?? 0,
+            DelayedBytes = machine?.DelayedBytes ?? 0,
+            DelayedMemoryBytes = machine?.DelayedMemoryBytes ?? 0,
             VersionBytes = view?.VersionBytes ?? 0,
             CatchUp = CatchUpNotice.DescribeFailure(services.Options.Address, host.Runner?.Snapshots) ?? CatchUpNotice.Describe(
                 services.Options.Address, replica.Decided - replica.Applied, host.CatchUpProgress, host.SnapshotProgress),

@@ -41,6 +41,25 @@ public sealed class StreamMonitoringTests : IsolatedStoreTest
     }
 
     [Fact]
+    public async Task DelayedBatch_NoSiloMovesIt_CountsOnlyFromItsDueTime()
+    {
+        using var host = Build(Store.Client);
+        using var meter = new BacklogMeter(host.Services, NullLogger<BacklogMeter>.Instance);
+        var due = (await Store.Client.GetTimeAsync()).AddDays(1);
+        await Store.Client.Transaction().Append(DelayedBatches.DirectoryOf(Root, 4, due), Event).CommitAsync();
+
+        _time.SetUtcNow(due);
+        Assert.Equal(HealthStatus.Healthy, (await CheckAsync(host)).Status);
+        _time.SetUtcNow(due.AddSeconds(61));
+        var overdue = await CheckAsync(host);
+        await meter.SampleAsync(default);
+
+        Assert.Equal(HealthStatus.Degraded, overdue.Status);
+        Assert.Contains(FailureHints.OverdueRemedy, overdue.Description);
+        Assert.Equal([("doozer.stream.age", 4, 61.0)], Observe().Where(value => value.Value != 0));
+    }
+
+    [Fact]
     public async Task Gauges_QueuesHaveOldAndFailedEvents_ReportEachQueue()
     {
         using var host = Build(Store.Client);

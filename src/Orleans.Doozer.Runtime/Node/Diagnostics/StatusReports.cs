@@ -42,6 +42,8 @@ internal static class StatusReports
             HasTokens = status.HasTokens,
             StreamBytes = status.StreamBytes,
             StreamMemoryBytes = status.StreamMemoryBytes,
+            DelayedBytes = status.DelayedBytes,
+            DelayedMemoryBytes = status.DelayedMemoryBytes,
             VersionBytes = status.VersionBytes,
             DiskProblem = status.DiskProblem ?? "",
             DataWarning = status.DataWarning ?? "",

@@ -35,6 +35,12 @@ internal sealed record StreamInfo(string Service, string Provider, string Stream
 {
     public long? Age { get; init; }
 
+    public int Scheduled { get; init; }
+
+    public int Overdue { get; init; }
+
+    public long? NextDue { get; init; }
+
     public string? BlockedBy { get; init; }
 
     public string? Subscriber { get; init; }
@@ -62,7 +68,10 @@ internal sealed record StreamReply(long At, long Time, bool Writable)
 }
 
 internal sealed record BatchInfo(
-    string Id, string Path, string State, long? Published, int Bytes, string? Record, FailureInfo? Failure);
+    string Id, string Path, string State, long? Published, int Bytes, string? Record, FailureInfo? Failure)
+{
+    public long? Due { get; init; }
+}
 
 internal sealed record FailureInfo(string Cause, string Reason, string? Subscriber, int Attempts, bool Unanswered)
 {
@@ -71,6 +80,8 @@ internal sealed record FailureInfo(string Cause, string Reason, string? Subscrib
 
 internal sealed record BatchReply(long At, string Id, string Path, string Stream, long? Published, int Bytes, string Command)
 {
+    public long? Due { get; init; }
+
     public string? TraceId { get; init; }
 
     public IReadOnlyList<FailureInfo> Failures { get; init; } = [];

@@ -108,7 +108,8 @@ internal sealed class StreamRepairRoutes(ViewerNode node, TimeProvider time)
         var batches = ParseChoice(isRetry, batches: null)(selector, streams);
         if (batches.Count == 0)
         {
-            throw ViewerException.Conflict("the batch is still queued, and the silos repeat its delivery; retry it if it fails");
+            var state = location.Due is null ? "queued, and the silos repeat its delivery" : "scheduled";
+            throw ViewerException.Conflict($"the batch is still {state}; retry it if it fails");
         }
 
         var repair = await ApplyAsync(context, serving, view, batches, isRetry);

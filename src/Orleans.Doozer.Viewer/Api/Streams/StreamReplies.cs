@@ -37,6 +37,9 @@ internal static class StreamReplies
         new(report.Service, report.Provider, ShortNameOf(report.Stream), report.Status, report.Backlog, report.Failed)
         {
             Age = report.AgeSeconds * 1000,
+            Scheduled = report.Scheduled,
+            Overdue = report.Overdue,
+            NextDue = report.NextDue?.ToUnixTimeMilliseconds(),
             BlockedBy = report.BlockedBy,
             Subscriber = Shorten(report.Subscriber),
             LastError = report.LastError,
@@ -45,11 +48,15 @@ internal static class StreamReplies
 
     public static BatchInfo Describe(BatchReport batch) => new(
         batch.Id, batch.Path, batch.State, batch.Published?.ToUnixTimeMilliseconds(), batch.Bytes,
-        batch.Records is [.., var newest] ? newest : null, batch.Failure is { } failure ? Summarize(failure) : null);
+        batch.Records is [.., var newest] ? newest : null, batch.Failure is { } failure ? Summarize(failure) : null)
+    {
+        Due = batch.Due?.ToUnixTimeMilliseconds(),
+    };
 
     public static BatchReply Describe(long at, BatchDetails batch, string command) =>
         new(at, batch.Id, batch.Path, ShortNameOf(batch.Stream), batch.Published?.ToUnixTimeMilliseconds(), batch.Bytes, command)
         {
+            Due = batch.Due?.ToUnixTimeMilliseconds(),
             TraceId = Shorten(batch.TraceId),
             Failures =
             [

@@ -69,12 +69,14 @@ internal sealed class StreamRoutes(ViewerNode node, ReadBarrier barrier, TimePro
         var scan = await scanner.ScanAsync(providers, context.RequestAborted);
         var report = StreamParameters.Expand(selector, scan.Streams).Find(scan.Streams).SingleOrDefault();
         var matching = (report?.Batches ?? [])
-            .Where(batch => problems != true || batch.IsBlocking || batch.IsWaiting || batch.IsFailed)
+            .Where(batch => problems != true || batch.IsBlocking || batch.IsWaiting || batch.IsFailed || batch.IsOverdue)
             .Where(batch => Contains(batch.Id, search ?? ""))
             .ToList();
 
         // A long list must not hide the batch that blocks the stream.
-        var listed = matching.OrderByDescending(static batch => (batch.IsBlocking, batch.IsWaiting, batch.IsFailed)).Take(count);
+        var listed = matching
+            .OrderByDescending(static batch => (batch.IsBlocking, batch.IsWaiting, batch.IsFailed, batch.IsOverdue))
+            .Take(count);
         var isWritable = TokenAuthorization.CallerOf(context).MayWrite(files);
         var reply = new StreamReply(scanner.View.Revision.Value, scanner.Now.ToUnixTimeMilliseconds(), isWritable)
         {

@@ -54,7 +54,7 @@ internal sealed class StreamScanner(StoreView view, DateTimeOffset now) : IStrea
 
             var queues = await StreamTotals.ReadAsync(this, files, now, cancellationToken);
             var sum = StreamTotals.Sum(queues);
-            if (sum.Queued + sum.Failed > 0)
+            if (sum.Queued + sum.Failed > 0 || sum.DueFor is not null)
             {
                 providers.Add(new(files, queues, sum));
             }
@@ -86,7 +86,7 @@ internal sealed class StreamScanner(StoreView view, DateTimeOffset now) : IStrea
 
                 if (files == MaxFiles)
                 {
-                    return Finish(survey, providers.Sum(static provider => provider.Sum.Queued + provider.Sum.Failed));
+                    return Finish(survey, providers.Sum(CountBatches));
                 }
 
                 files++;
@@ -143,6 +143,9 @@ internal sealed class StreamScanner(StoreView view, DateTimeOffset now) : IStrea
         return Task.FromResult(first is [var name] ? view.GetEntry($"{directory}/{name}")?.Time : null);
     }
 
+    public Task<string?> FindNextAsync(string glob, string? after, CancellationToken cancellationToken) =>
+        Task.FromResult(view.Walk(Glob.Parse(glob), after).FirstOrDefault()?.Path);
+
     private static StreamScan Finish(StreamSurvey survey, int? total)
     {
         var streams = survey.Finish();
@@ -150,13 +153,17 @@ internal sealed class StreamScanner(StoreView view, DateTimeOffset now) : IStrea
         return new(streams, examined, total - examined ?? 0);
     }
 
-    /// <summary>Orders the directories by size, so that the limit omits only the newest batches of the largest ones.</summary>
+    /// <summary>
+    /// Orders the directories by size, so that the limit omits only the newest batches of the largest ones. Delayed
+    /// batches come last, because there can be many healthy ones.
+    /// </summary>
     private static IEnumerable<string> ListGlobs(List<ProviderTotals> providers)
     {
         List<(string Glob, int Size)> parts = [];
         foreach (var (files, queues, _) in providers)
         {
             parts.Add(($"{files.Blocked}/*/*/*", 0));
+            parts.Add((DelayedBatches.GlobOf(files), int.MaxValue));
             for (var queue = 0; queue < queues.Length; queue++)
             {
                 parts.Add(($"{files.QueueOf(queue)}/*", queues[queue].Queued));
@@ -167,6 +174,10 @@ internal sealed class StreamScanner(StoreView view, DateTimeOffset now) : IStrea
 
         return parts.OrderBy(static part => part.Size).Select(static part => part.Glob);
     }
+
+    // Delayed batches with the same due time share a directory, so only a walk can count them.
+    private int CountBatches(ProviderTotals provider) =>
+        provider.Sum.Queued + provider.Sum.Failed + view.Walk(Glob.Parse(DelayedBatches.GlobOf(provider.Files))).Count();
 
     private DoozerEntry? FindHandledList(DoozerEntry file) =>
         StreamPath.TryParse(file.Path) is { IsFailed: true, IsRecord: false } failed

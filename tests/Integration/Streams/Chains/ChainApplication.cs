@@ -33,7 +33,8 @@ internal sealed class ChainApplication(ChainWorld world, ChainGraph graph)
     {
         try
         {
-            await world.Client.CommitAsync(new([], [CreateAppend(graph.Sources[world.Random.Next(graph.Sources.Length)])], []));
+            var source = graph.Sources[world.Random.Next(graph.Sources.Length)];
+            await world.Client.CommitAsync(new([], [CreateCommitted(source)], []));
             return true;
         }
         catch (DoozerException exception)
@@ -84,8 +85,8 @@ internal sealed class ChainApplication(ChainWorld world, ChainGraph graph)
         }
 
         var state = new DoozerWrite(WriteKind.Set, role.StatePath, BitConverter.GetBytes(number));
-        var result =
-            await world.Client.CommitAsync(new(mark.Conditions, [.. role.Outputs.Select(CreateAppend), mark.Write, state], []));
+        var appends = role.Outputs.Select(CreateCommitted);
+        var result = await world.Client.CommitAsync(new(mark.Conditions, [.. appends, mark.Write, state], []));
         if (!result.Succeeded)
         {
             throw new InvalidOperationException("The commit's condition is false.");
@@ -97,27 +98,33 @@ internal sealed class ChainApplication(ChainWorld world, ChainGraph graph)
         var cause = world.Bug == ChainBug.HandlerCountsAsPublisher ? null : item.Batch;
         foreach (var output in role.Outputs)
         {
-            await HandlerRoom.CommitAsync(world.Client, new([], [CreateAppend(output)], []), cause, default);
+            await HandlerRoom.CommitAsync(world.Client, new([], [CreateAppend(output, due: null)], []), cause, default);
         }
 
         world.OnReceived(role, number);
     }
 
-    private DoozerWrite CreateAppend(Shape shape)
+    // Only a commit can delay its events.
+    private DoozerWrite CreateCommitted(Shape shape) => CreateAppend(shape, world.DrawDue());
+
+    private DoozerWrite CreateAppend(Shape shape, DateTimeOffset? due)
     {
-        // The header and the framing of the events take the rest of the shape's size.
-        const int FramingBytes = 40;
+        // The header, the framing of the events and a delayed batch's longer path take the rest of the shape's size.
+        var framingBytes = due is null ? 40 : 65;
         var key = world.Random.Next(graph.Keys[shape.Stage]);
         var events = new List<object>();
         for (var index = 0; index < shape.Events; index++)
         {
-            var item = new byte[shape.Bytes - FramingBytes];
+            var item = new byte[shape.Bytes - framingBytes];
             _events++;
             BinaryPrimitives.WriteInt32LittleEndian(item, _events);
             events.Add(item);
         }
 
         var file = BatchFile.Write(StreamId.Create($"{shape.Stage}", $"{key}"), events, null, Batches.Serializer);
-        return new(WriteKind.Append, Batches.Files.QueueOf((shape.Stage + key) % Queues), file);
+        var queue = (shape.Stage + key) % Queues;
+        var files = Batches.Files;
+        var directory = due is { } time ? DelayedBatches.DirectoryOf(files.Root, queue, time) : files.QueueOf(queue);
+        return new(WriteKind.Append, directory, file);
     }
 }

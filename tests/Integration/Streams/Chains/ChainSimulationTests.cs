@@ -28,6 +28,9 @@ public sealed class ChainSimulationTests(ITestOutputHelper output)
     [InlineData(ChainBug.RetryAppends, "applied twice")]
     [InlineData(ChainBug.CleanupIgnoresFailedBatches, "applied twice")]
     [InlineData(ChainBug.ListIsIgnored, "had finished")]
+    [InlineData(ChainBug.MoveIsUnconditional, "applied twice")]
+    [InlineData(ChainBug.MoverClockIsAhead, "is early")]
+    [InlineData(ChainBug.MoveNeedsRoom, "delayed batch is refused")]
     public void Simulation_WithAnInjectedBug_FindsIt(ChainBug bug, string finding) => Assert.Contains(
         Enumerable.Range(0, 200).Select(seed => Record.Exception(new ChainWorld(seed, bug).Run)),
         failure => failure?.Message.Contains(finding, StringComparison.Ordinal) == true);
@@ -42,15 +45,16 @@ public sealed class ChainSimulationTests(ITestOutputHelper output)
                 Assert.Fail($"seed {seed}: {failure}");
             }
 
-            return (world.Effects, world.Retries, world.Stalls);
+            return (world.Effects, world.Retries, world.Stalls, world.Moves);
         }).ToList();
 
         // The runs must have reached the situations that the checks are about.
         var effects = runs.Sum(run => run.Effects);
         var retries = runs.Sum(run => run.Retries);
         var stalls = runs.Sum(run => run.Stalls);
-        var totals = $"{effects} effects, {retries} retried batches, {stalls} stalls beyond the stated growth";
+        var moves = runs.Sum(run => run.Moves);
+        var totals = $"{effects} effects, {retries} retried and {moves} delayed batches, {stalls} stalls beyond the stated growth";
         output.WriteLine(totals);
-        Assert.True(effects > 50 * count && retries > count && stalls > count / 100, totals);
+        Assert.True(effects > 50 * count && retries > count && moves > count && stalls > count / 100, totals);
     }
 }

@@ -29,7 +29,8 @@ internal sealed class ChainStore(ChainLimit limit, ChainBug bug)
     public long UsedBytes => limit == ChainLimit.Quota ? View.BytesOf(Author) : View.SizeBytes;
 
     public bool HasWarning => limit == ChainLimit.Quota
-        ? 100 * Ceiling.Project(UsedBytes, View.StreamBytesOf(Author)) >= Ceiling.WarningPercent * LimitBytes
+        ? 100 * Ceiling.Project(UsedBytes, new(View.StreamBytesOf(Author), View.DelayedBytesOf(Author)))
+            >= Ceiling.WarningPercent * LimitBytes
         : Usage.Reported.NeedsWarning;
 
     private long MaxStoreBytes => limit == ChainLimit.Size ? LimitBytes : LimitBytes * 100 / Ceiling.TokenPercent;
@@ -38,7 +39,7 @@ internal sealed class ChainStore(ChainLimit limit, ChainBug bug)
         new(CapacityResource.Size, View.SizeBytes, MaxStoreBytes)
         {
             LimitsTokens = limit != ChainLimit.Size,
-            StreamBytes = _machine.StreamBytes,
+            Streams = new(_machine.StreamBytes, _machine.DelayedBytes),
         },
         new(CapacityResource.Memory, 0, 0),
         StoreCapacity.OfDisk(0, 0, needsSpace: false),
@@ -50,6 +51,11 @@ internal sealed class ChainStore(ChainLimit limit, ChainBug bug)
         if (bug == ChainBug.CeilingsByPlaceInTheQueue)
         {
             return CheckByPlace(transaction);
+        }
+
+        if (bug == ChainBug.MoveNeedsRoom && DelayedBatches.IsMove(transaction))
+        {
+            transaction = transaction with { Then = Array.FindAll(transaction.Then, write => write.Kind == WriteKind.Append) };
         }
 
         if (limit == ChainLimit.Quota)

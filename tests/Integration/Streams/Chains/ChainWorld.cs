@@ -13,12 +13,16 @@ public enum ChainBug
     RetryAppends,
     CleanupIgnoresFailedBatches,
     ListIsIgnored,
+    MoveIsUnconditional,
+    MoverClockIsAhead,
+    MoveNeedsRoom,
 }
 
 /// <summary>
 /// One seeded run in which publishers fill a store, and a graph of subscribers drains it through crashes, failures, retries,
 /// restores and encryption. It checks that each event is applied once, that a retry skips the subscribers that had finished, that
-/// every refusal follows a warning and fails no batch, and that only growth beyond the stated one needs an operator.
+/// every refusal follows a warning and fails no batch, and that only growth beyond the stated one needs an operator. Two
+/// silos compete to move the delayed batches, which must be neither early nor refused.
 /// </summary>
 internal sealed class ChainWorld
 {
@@ -40,6 +44,8 @@ internal sealed class ChainWorld
     private readonly double _restores;
     private readonly double _encryptions;
     private readonly double _publications;
+    private readonly double _delays;
+    private readonly Task[] _moving = [Task.CompletedTask, Task.CompletedTask];
     private Ledger _ledger = new([], [], []);
     private (StoreView View, Ledger Ledger)? _backup;
     private Task _publishing = Task.CompletedTask;
@@ -67,6 +73,7 @@ internal sealed class ChainWorld
         _restores = Draw(0.03);
         _encryptions = Draw(0.5);
         _publications = Random.Next(3) == 0 ? 1 : 0;
+        _delays = Random.GetItems([0, 0.2, 0.9], 1)[0];
         _readers = [.. Enumerable.Range(0, ChainApplication.Queues).Select(queue => new ChainReader(this, queue))];
     }
 
@@ -84,6 +91,9 @@ internal sealed class ChainWorld
 
     public TimeSpan Now { get; private set; }
 
+    /// <summary>Gets the time that the store reports to the silos which move delayed batches.</summary>
+    public DateTimeOffset MoverTime => Bug == ChainBug.MoverClockIsAhead ? Time.AddSeconds(1) : Time;
+
     public double LostRequests { get; }
 
     public double FailedHandlers { get; }
@@ -93,6 +103,10 @@ internal sealed class ChainWorld
     public int Retries { get; private set; }
 
     public int Stalls { get; private set; }
+
+    public int Moves { get; private set; }
+
+    private DateTimeOffset Time => DateTimeOffset.UnixEpoch + Now;
 
     public void Run()
     {
@@ -112,6 +126,9 @@ internal sealed class ChainWorld
     }
 
     public bool Happens(double probability) => _areFaultsOn && Random.NextDouble() < probability;
+
+    /// <summary>Returns when a commit's batch is due, or null if it is not delayed.</summary>
+    public DateTimeOffset? DrawDue() => Random.NextDouble() < _delays ? Time.AddMilliseconds(Random.Next(1, 4000)) : null;
 
     /// <summary>Suspends a flow until the scheduler picks it.</summary>
     public Task StepAsync()
@@ -137,6 +154,11 @@ internal sealed class ChainWorld
             return transaction with { Then = Array.ConvertAll(transaction.Then, AsAppend) };
         }
 
+        if (Bug == ChainBug.MoveIsUnconditional && DelayedBatches.IsMove(transaction))
+        {
+            return transaction with { If = [] };
+        }
+
         return transaction;
 
         static DoozerWrite AsAppend(DoozerWrite write) => write.Kind == WriteKind.Set && StreamPath.IsQueued(write.Path)
@@ -155,7 +177,12 @@ internal sealed class ChainWorld
         return result;
     }
 
-    public void OnRefused() => Assert.True(Store.HasWarning, "a write is refused without a warning");
+    public void OnRefused(DoozerTransaction transaction)
+    {
+        Assert.True(Store.HasWarning, "a write is refused without a warning");
+        var isCurrent = transaction.If.All(condition => Store.View.Stat(condition.Path).Revision == condition.Revision);
+        Assert.False(DelayedBatches.IsMove(transaction) && isCurrent, "the move of a delayed batch is refused");
+    }
 
     public void OnReceived(Role role, int number)
     {
@@ -187,6 +214,13 @@ internal sealed class ChainWorld
             _progressAt = Now;
         }
 
+        if (write.Kind == WriteKind.Delete && StreamPath.TryParse(write.Path)?.Due is { } due)
+        {
+            Assert.True(due <= Time, "a delayed batch is early");
+            _progressAt = Now;
+            Moves++;
+        }
+
         if (write.Kind == WriteKind.Set && Application.Roles.FirstOrDefault(role => role.StatePath == write.Path) is { } owner)
         {
             var number = BitConverter.ToInt32(write.Value.Span);
@@ -195,7 +229,8 @@ internal sealed class ChainWorld
         }
 
         var path = write.Kind == WriteKind.Append ? DoozerWrite.AppendedPath(write.Path, default) : "";
-        if (StreamPath.IsQueued(path) && Batches.Decoder.TryRead(new(path, write.Value, new(1)), out var batch, out _))
+        var isPublication = StreamPath.IsQueued(path) || DelayedBatches.Contains(path);
+        if (isPublication && Batches.Decoder.TryRead(new(path, write.Value, new(1)), out var batch, out _))
         {
             var stage = ChainApplication.StageOf(batch.StreamId);
             var events = ChainApplication.NumbersOf(batch).Select(number => (stage, number));
@@ -296,6 +331,13 @@ internal sealed class ChainWorld
             _publishing = Start(PublishAllAsync);
         }
 
+        var silo = Random.Next(2 * _moving.Length);
+        if (silo < _moving.Length && _moving[silo].IsCompleted)
+        {
+            var mover = new DelayedMover(Client, Batches.Files);
+            _moving[silo] = Start(() => IgnoreLossAsync(() => mover.RunAsync(TimeSpan.Zero, default)));
+        }
+
         if (tick % 10 == 0 && _cleaning.IsCompleted)
         {
             _cleaning = Start(() => IgnoreLossAsync(CleanAsync));
@@ -378,6 +420,7 @@ internal sealed class ChainWorld
         _steps.Clear();
         _flows.Clear();
         _publishing = _cleaning = _repairing = Task.CompletedTask;
+        Array.Fill(_moving, Task.CompletedTask);
         Store.Restore(backup.View);
         _ledger = backup.Ledger;
         _backup = null;
@@ -416,6 +459,7 @@ internal sealed class ChainWorld
         || Array.Exists(_readers, reader => reader.IsBusy)
         || Enumerable.Range(0, _readers.Length)
             .SelectMany(queue => new[] { Batches.Files.QueueOf(queue), Batches.Files.FailedOf(queue) })
+            .Append(Batches.Files.Delayed)
             .Any(directory => Store.View.Stat(directory).IsDirectory);
 
     private List<StreamReport> Survey()

@@ -23,6 +23,7 @@ public class SteppedClient : DispatchProxy
         (nameof(IDoozer.GetAsync), [string path, ..]) => ReadAsync(() => _world.Store.View.GetEntry(path)),
         (nameof(IDoozer.StatAsync), [string path, ..]) => ReadAsync(() => _world.Store.View.Stat(path)),
         (nameof(IDoozer.ListAsync), [string path, ..]) => ReadAsync(() => _world.Store.View.List(path, null, int.MaxValue).Names),
+        (nameof(IDoozer.GetTimeAsync), _) => ReadAsync(() => _world.MoverTime),
         (nameof(IDoozer.ReadPageAsync), [string glob, var after, int limit, ..]) =>
             ReadAsync(() => ReadPage(glob, (string?)after, limit)),
         _ => throw new NotSupportedException(targetMethod.Name),
@@ -49,7 +50,7 @@ public class SteppedClient : DispatchProxy
         await _world.StepAsync();
         if (_world.Store.Check(transaction) is { } refusal)
         {
-            _world.OnRefused();
+            _world.OnRefused(transaction);
             var isFull = _world.Bug != ChainBug.RefusalIsAFailure;
             throw new DoozerException(DoozerErrorCode.LimitExceeded, refusal) { IsFull = isFull };
         }

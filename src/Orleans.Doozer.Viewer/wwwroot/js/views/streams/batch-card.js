@@ -51,10 +51,10 @@ export class BatchCard {
      */
     draw(batch, report) {
         this.#shown = { batch, report };
-        const { id, state, published, failure } = batch;
+        const { id, state, published, due, failure } = batch;
         const age = published === undefined ? '' : `${moment(published)}, ${about(Math.max(report.time - published, 0))} ago, `;
         setText(this.name, `Batch ${id}`);
-        setText(this.facts, `${age}${bytes(batch.bytes)}`);
+        setText(this.facts, `${age}${bytes(batch.bytes)}${due === undefined ? '' : `, due ${moment(due)}`}`);
         redraw(this.badge, [state], () => [createBadge(state)]);
         redraw(this.reason, [failure], () => [visible([failure?.subscriber, failure?.reason].filter(Boolean).join(': '))]);
         set(this.reason, 'hidden', failure === undefined || this.#isOpen);
@@ -118,10 +118,13 @@ export class BatchCard {
  * @param {Report} report
  * @returns {string[]}
  */
-function describeDiscard({ state, failure }, { stream }) {
+function describeDiscard({ state, due, failure }, { stream }) {
     const sentences = ['This deletes only this batch, with all of its events.'];
     if (state === 'failed') {
         return sentences;
+    }
+    if (due !== undefined) {
+        return [...sentences, ` It has not failed, and is due ${moment(due)}.`];
     }
     if (state === 'queued') {
         sentences.push(' It is not known to have a problem.');

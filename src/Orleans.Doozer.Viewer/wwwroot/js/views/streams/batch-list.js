@@ -1,9 +1,9 @@
 // @ts-check
-// One stream: its queued and failed batches, and the commands for them.
+// One stream: its queued, failed and scheduled batches, and the commands for them.
 
 import { arrange } from '../../lib/arrange.js';
 import { fill, h, set } from '../../lib/dom.js';
-import { about, integer } from '../../lib/format.js';
+import { about, integer, moment } from '../../lib/format.js';
 import { ListFilter } from '../../lib/list-filter.js';
 import { readable } from '../../lib/readable.js';
 import { visible } from '../../lib/visible.js';
@@ -115,7 +115,7 @@ export class BatchList {
     /** @returns {Request} */
     #describeAll() {
         const { stream, at } = this.feed.list;
-        const { backlog = 0, failed = 0, blockedBy } = stream ?? {};
+        const { backlog = 0, failed = 0, scheduled = 0, blockedBy } = stream ?? {};
         return {
             subject: countBatches(backlog + failed),
             scope: [
@@ -124,6 +124,7 @@ export class BatchList {
                 ', as ', h('code', {}, 'doozer streams discard --queued'), ' does. ',
                 blockedBy !== undefined && 'To keep those, cancel, and discard only the blocking batch. ',
                 'Batches that are published from now on stay.',
+                scheduled > 0 && ' So do the scheduled ones.',
                 this.#describeUncounted(),
             ],
             warning: DISCARD_WARNING,
@@ -158,7 +159,24 @@ function describeStream(stream, unknown) {
     }
     const { status, backlog, failed, age, blockedBy } = stream;
     const oldest = age === undefined ? '' : ` The oldest has been queued for ${about(age)}.`;
-    return `${countBatches(backlog, 'queued')}, ${integer(failed)} failed.${oldest}${describeDelay(status, blockedBy)} `;
+    const counts = `${countBatches(backlog, 'queued')}, ${integer(failed)} failed.`;
+    return `${counts}${oldest}${describeDelay(status, blockedBy)}${describeScheduled(stream)} `;
+}
+
+/**
+ * @param {import('./stream-feeds.js').Stream} stream
+ * @returns {string}
+ */
+function describeScheduled({ scheduled, overdue, nextDue }) {
+    if (nextDue === undefined) {
+        return '';
+    }
+    const count = ` ${countBatches(scheduled, 'scheduled')}, the first due ${moment(nextDue)}.`;
+    if (overdue === 0) {
+        return count;
+    }
+    return `${count} No silo has moved ${countBatches(overdue, 'overdue')} to the queue. Check that a silo of a release with `
+        + 'delayed events runs and adds this provider, and read its log.';
 }
 
 /**

@@ -24,6 +24,9 @@ import { PolledFeed } from '../polled-feed.js';
  * @property {number} backlog
  * @property {number} failed
  * @property {number} [age]
+ * @property {number} scheduled The number of delayed batches that have not entered the queue.
+ * @property {number} overdue
+ * @property {number} [nextDue]
  * @property {string} [blockedBy]
  * @property {string} [subscriber]
  * @property {string} [lastError]
@@ -34,6 +37,7 @@ import { PolledFeed } from '../polled-feed.js';
  * @property {string} path
  * @property {string} state
  * @property {number} [published]
+ * @property {number} [due] When a delayed batch enters its queue.
  * @property {number} bytes
  * @property {string} [record] The path of its newest record.
  * @property {Failure} [failure]

@@ -1,5 +1,5 @@
 // @ts-check
-// The streams that have queued or failed batches, below the totals and the commands of their providers.
+// The streams that have queued, failed or scheduled batches, below the totals and the commands of their providers.
 
 import { arrange } from '../../lib/arrange.js';
 import { h, set, setText } from '../../lib/dom.js';
@@ -69,11 +69,12 @@ class StreamRow {
     status = h('td');
     backlog = h('td', { 'data-label': 'Queued' });
     failed = h('td', { 'data-label': 'Failed' });
+    scheduled = h('td', { 'data-label': 'Scheduled' });
     age = h('td', { 'data-label': 'Age' });
     subscriber = h('td', { class: 'stream-text', 'data-label': 'Subscriber' });
     error = h('td', { class: 'stream-text', 'data-label': 'Last error' });
     element = h('tr', { 'data-testid': 'stream' },
-        this.name, this.status, this.backlog, this.failed, this.age, this.subscriber, this.error);
+        this.name, this.status, this.backlog, this.failed, this.scheduled, this.age, this.subscriber, this.error);
 
     /**
      * @param {Stream} report
@@ -88,6 +89,7 @@ class StreamRow {
         redraw(this.status, [status], () => [createBadge(status)]);
         setText(this.backlog, integer(backlog));
         setText(this.failed, integer(failed));
+        setText(this.scheduled, integer(report.scheduled));
         setText(this.age, age === undefined ? '' : about(age));
         redraw(this.subscriber, [subscriber], () => [subscriber !== '' && visible(subscriber)]);
         redraw(this.error, [lastError],
@@ -105,7 +107,7 @@ export class StreamList {
     rows = h('tbody');
     card = h('div', { class: 'card stream-list dated', hidden: true },
         h('table', { class: 'plain' },
-            tableHead('Stream', 'Status', 'Queued', 'Failed', 'Age', 'Subscriber', 'Last error'), this.rows));
+            tableHead('Stream', 'Status', 'Queued', 'Failed', 'Scheduled', 'Age', 'Subscriber', 'Last error'), this.rows));
 
     /** @param {import('../../main.js').App} app */
     constructor(app) {
@@ -145,7 +147,7 @@ export class StreamList {
         const { count, problems } = this.feed.list;
         if (count > 0) {
             const attention = problems > 0 ? `, and ${plural(problems, 'needs', 'need')} attention` : '';
-            return `${plural(count, 'stream has', 'streams have')} queued or failed batches of events${attention}. `;
+            return `${plural(count, 'stream has', 'streams have')} queued, failed or scheduled batches of events${attention}. `;
         }
         if (unknown !== '') {
             return '';

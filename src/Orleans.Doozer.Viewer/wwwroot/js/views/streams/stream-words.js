@@ -14,7 +14,9 @@ const BADGES = new Map([
     ['failed', ['Failed', 'bad']],
     ['waiting', ['Waiting', 'warn']],
     ['delayed', ['Delayed', 'warn']],
+    ['overdue', ['Overdue', 'warn']],
     ['queued', ['Queued', 'active']],
+    ['scheduled', ['Scheduled', 'neutral']],
 ]);
 
 const CAUSES = new Map([
