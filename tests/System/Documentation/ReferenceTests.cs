@@ -67,6 +67,11 @@ public sealed partial class ReferenceTests
             .Except(Manual.Names(Manual.Section("docs/reference/streams.md", "Settings"), column: 0)));
     }
 
+    [Fact]
+    public void ViewMetrics_InTheReference_MatchTheInstruments() => AssertSame(
+        InstrumentsIn(typeof(StateView<>).Assembly).Except(["doozer.view"]),
+        Manual.Names(Manual.Section("docs/reference/metrics.md", "Views"), column: 0));
+
     private static void AssertSame(IEnumerable<string> actual, IEnumerable<string> documented) => Assert.Equal(
         actual.Distinct().Order(StringComparer.Ordinal), documented.Distinct().Order(StringComparer.Ordinal));
 

@@ -62,7 +62,10 @@ public sealed class SamplePackageTests(PackageFolder folder) : IClassFixture<Pac
         """;
 
     private static readonly string[] Sources =
-        ["EmbeddedSilo/ShopGrain.cs", "EmbeddedSilo/ReviewGrain.cs", "EmbeddedSilo.Contracts/IShopGrain.cs"];
+    [
+        "EmbeddedSilo/ShopGrain.cs", "EmbeddedSilo/ReviewGrain.cs", "EmbeddedSilo/OrderGrain.cs", "EmbeddedSilo/AccountGrain.cs",
+        "EmbeddedSilo.Contracts/IShopGrain.cs",
+    ];
 
     [Fact]
     public async Task DevelopmentSilo_KilledAndRestarted_KeepsItsOrders()

@@ -60,7 +60,7 @@ public sealed partial class GuideProgramTests(PackageFolder folder) : IClassFixt
         "individual-calls" => ["Microsoft.Orleans.Server", "Orleans.Doozer.Server", "Orleans.Doozer.Providers"],
         "migration" => ["Orleans.Doozer.Migration", "Microsoft.Orleans.Clustering.Redis", "Microsoft.Orleans.Reminders.Redis"],
         "service-discovery" => [Embedded, "Microsoft.Extensions.ServiceDiscovery"],
-        "streams" => [Embedded, "Orleans.Doozer.Streaming"],
+        "streams" or "queries" => [Embedded, "Orleans.Doozer.Streaming"],
         _ => [Embedded],
     };
 
@@ -68,6 +68,7 @@ public sealed partial class GuideProgramTests(PackageFolder folder) : IClassFixt
     {
         "embedding" => ["EmbeddedSilo/ShopGrain.cs", "EmbeddedSilo.Contracts/IShopGrain.cs"],
         "migration" => ["Migration/CartGrain.cs"],
+        "queries" => ["EmbeddedSilo/OrderGrain.cs", "EmbeddedSilo/AccountGrain.cs"],
         _ => [],
     };
 
