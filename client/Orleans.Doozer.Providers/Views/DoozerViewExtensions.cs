@@ -76,6 +76,10 @@ public static class DoozerViewExtensions
         var (storage, client, source) = declared;
         var store = new ClientViewStore(client);
         var rows = new RowProjector(source, store, storage.Codec, (grain, plain) => project(grain, storage.Deserialize<TState>(plain)));
-        return new(subject, source, new(source, store, rows), DoozerClock.Of(services), BackgroundWork.StartAsync);
+        return new(subject, source, new(source, store, rows), DoozerClock.Of(services), StartFairlyAsync);
     }
+
+    // A step waits behind the callers that its predecessor has answered, so that their next queries join it.
+    private static Task StartFairlyAsync(Func<Task> step) => BackgroundWork.Run(
+        () => Task.Factory.StartNew(step, default, TaskCreationOptions.PreferFairness, TaskScheduler.Default).Unwrap());
 }

@@ -5,7 +5,7 @@ namespace Orleans.Doozer;
 /// <param name="source">The states.</param>
 /// <param name="loader">Runs the steps.</param>
 /// <param name="time">Measures the waits.</param>
-/// <param name="start">Starts the loop outside the caller's grain.</param>
+/// <param name="start">Starts a step outside the caller's grain.</param>
 internal sealed class ViewFollower(
     string subject, StateSource source, ViewLoader loader, TimeProvider time, Func<Func<Task>, Task> start) : IDisposable
 {
@@ -14,6 +14,9 @@ internal sealed class ViewFollower(
 
     private readonly CancellationTokenSource _disposed = new();
     private readonly Lock _lock = new();
+
+    // Only the running step uses this list.
+    private readonly List<Round> _waiting = [];
     private Round? _next;
     private bool _isRunning;
     private long _currentAt = time.GetTimestamp();
@@ -45,7 +48,7 @@ internal sealed class ViewFollower(
 
         if (!wasRunning)
         {
-            _ = start(RunAsync);
+            _ = start(StepAsync);
         }
 
         return round.Task.WaitAsync(cancellationToken);
@@ -64,48 +67,51 @@ internal sealed class ViewFollower(
         return $"{subject} cannot read the state of grain {OrleansFiles.Unescape(name)}{others}: {source.PathOf(name)}: {problem}";
     }
 
-    // The source has no timer to release, and the loop may still use its token.
+    // The source has no timer to release, and a step may still use its token.
     public void Dispose() => _disposed.Cancel();
 
-    private async Task RunAsync()
+    private async Task StepAsync()
     {
-        var waiting = new List<Round>();
-        for (var mayStop = false; TryContinue(waiting, mayStop);)
-        {
-            var started = time.GetTimestamp();
-            try
-            {
-                var table = await loader.StepAsync(_disposed.Token).ConfigureAwait(false);
-                mayStop = table is not null;
-                if (table is not null)
-                {
-                    Volatile.Write(ref _currentAt, started);
-                    waiting.ForEach(round => round.TrySetResult(table));
-                }
-            }
-            catch (Exception exception)
-            {
-                // The next caller starts another attempt.
-                mayStop = true;
-                waiting.ForEach(round => round.Fail(exception));
-            }
-        }
-    }
-
-    private bool TryContinue(List<Round> waiting, bool mayStop)
-    {
-        waiting.RemoveAll(static round => round.TryClose());
         lock (_lock)
         {
             if (_next is not null)
             {
-                waiting.Add(_next);
+                _waiting.Add(_next);
                 _next = null;
             }
-
-            _isRunning = waiting.Count > 0 || !mayStop;
-            return _isRunning;
         }
+
+        var started = time.GetTimestamp();
+        var isUnfinished = false;
+        try
+        {
+            if (await loader.StepAsync(_disposed.Token).ConfigureAwait(false) is { } table)
+            {
+                Volatile.Write(ref _currentAt, started);
+                _waiting.ForEach(round => round.TrySetResult(table));
+            }
+            else
+            {
+                isUnfinished = true;
+            }
+        }
+        catch (Exception exception)
+        {
+            // The next caller starts another attempt.
+            _waiting.ForEach(round => round.Fail(exception));
+        }
+
+        _waiting.RemoveAll(static round => round.TryClose());
+        lock (_lock)
+        {
+            _isRunning = isUnfinished || _next is not null;
+            if (!_isRunning)
+            {
+                return;
+            }
+        }
+
+        _ = start(StepAsync);
     }
 
     private void OnTimeout(Round round)

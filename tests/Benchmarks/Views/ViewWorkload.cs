@@ -22,7 +22,7 @@ internal sealed class ViewWorkload(string connection, string directory, TimeSpan
     private long _accounts = Callers;
     private long _addresses;
 
-    public async Task<Samples> RunAsync(int rounds)
+    public async Task<Samples> RunAsync(int rounds, bool onlyKeys)
     {
         await using var database = NpgsqlDataSource.Create(connection);
         var postgres = new PostgresOrders(database);
@@ -30,7 +30,7 @@ internal sealed class ViewWorkload(string connection, string directory, TimeSpan
         await postgres.CreateAsync();
         await embedded.StartAsync(cancellationToken);
         IOrderStore[] stores = [postgres, embedded];
-        foreach (var (filled, size) in Sizes.Prepend(0).Zip(Sizes))
+        foreach (var (filled, size) in Sizes.Prepend(0).Zip(onlyKeys ? [] : Sizes))
         {
             await Task.WhenAll(stores.Select(store => store.FillAsync(filled, size - filled)));
             await AlternateAsync(stores, rounds, store => MeasureQueriesAsync(store, size));
