@@ -223,7 +223,9 @@ internal sealed class Cell
         await (_kind switch
         {
             FileKind.Leased => Client.Transaction().Set(Path, Now, Lease).CommitAsync(),
-            FileKind.Expiring => RunAsync("put", "--ttl", "1h", Path, Now),
+
+            // No route uses this TTL, so none can give the file the same deadline by chance.
+            FileKind.Expiring => RunAsync("put", "--ttl", "5h", Path, Now),
             FileKind.Encrypted => RunAsync("put", "--encrypt", Path, Now),
             FileKind.Compressed => RunAsync("put", "--compress", Path, Now),
             FileKind.Cleared => ChangeStateAsync(null),
