@@ -38,10 +38,6 @@ internal static partial class JournalLog
         Message = "The disk of '{Path}' has free space again; this node resumes voting")]
     public static partial void HasRoom(ILogger logger, string path);
 
-    [LoggerMessage(EventId = 2011, Level = LogLevel.Information,
-        Message = "Journal '{Path}': the values that were purged before the last snapshot have been overwritten")]
-    public static partial void Erased(ILogger logger, string path);
-
     [LoggerMessage(EventId = 2003, Level = LogLevel.Critical, Message = "Journal stopped: {Reason}")]
     public static partial void Faulted(ILogger logger, string reason, Exception error);
 

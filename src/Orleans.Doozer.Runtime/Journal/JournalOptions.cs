@@ -52,9 +52,6 @@ internal sealed record JournalOptions
     /// <summary>Called on the journal's thread with the duration of each sync. It must return quickly.</summary>
     public Action<TimeSpan>? Synced { get; init; }
 
-    /// <summary>Called on the journal's thread once the files no longer have the data that was removed before an erasure.</summary>
-    public Action? Erased { get; init; }
-
     /// <summary>Gets the clock that measures how long a commit takes.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
@@ -79,4 +76,7 @@ internal enum JournalStep
 
     /// <summary>A removal of obsolete data is committed.</summary>
     AfterClean,
+
+    /// <summary>The files no longer have the data that was removed before the erasure began.</summary>
+    AfterErasure,
 }

@@ -22,16 +22,14 @@ public sealed class NodeJournal : INodeRecords, IAsyncDisposable
         _identity = identity;
         metrics.ObserveDisk(() => DiskSpace.FreeBytes(identity.Directory?.Path));
         metrics.HasDamagedCopy = () => identity.Directory is { HasDamagedCopy: true };
-        var logger = loggers.CreateLogger<SqliteJournal>();
         Journal = identity.Directory is { } directory
             ? new SqliteJournal(
                 directory,
-                logger,
+                loggers.CreateLogger<SqliteJournal>(),
                 fault.Report,
                 JournalOptions.Default with
                 {
                     Synced = metrics.RecordSync,
-                    Erased = () => JournalLog.Erased(logger, directory.Path),
                     MaxBacklogBytes = Math.Min(
                         MemoryBudget.BacklogOf(ProcessLimits.Memory),
                         DiskBudget.BacklogOf(DiskSpace.Capacity(directory.Path)?.Total ?? long.MaxValue)),

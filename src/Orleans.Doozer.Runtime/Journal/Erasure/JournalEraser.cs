@@ -100,7 +100,7 @@ internal sealed class JournalEraser(
         }
 
         _phase = Phase.Idle;
-        options.Erased?.Invoke();
+        options.Probe?.Invoke(JournalStep.AfterErasure);
         return true;
     }
 }

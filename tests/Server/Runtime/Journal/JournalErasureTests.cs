@@ -169,6 +169,12 @@ public sealed class JournalErasureTests : IDisposable
         ErasePages = 64,
         LazyFlush = TimeSpan.FromMilliseconds(20),
         VerifyDelay = TimeSpan.FromMilliseconds(20),
-        Erased = () => _erasures.Release(),
+        Probe = step =>
+        {
+            if (step == JournalStep.AfterErasure)
+            {
+                _erasures.Release();
+            }
+        },
     });
 }
