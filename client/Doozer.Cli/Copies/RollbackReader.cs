@@ -43,45 +43,6 @@ internal sealed class RollbackReader(Session session, string path, SavedRollback
         }
     }
 
-    /// <summary>Asks the node which transactions the rollback to a revision would split, and which secrets it exposes.</summary>
-    internal async Task<ReadAnswer> FindSplitsAsync(long revision, CancellationToken cancellationToken)
-    {
-        var call = new ReadCall { Kind = ReadKind.Splits, Path = path, Target = revision };
-        var request = new Request { Verb = DoozerVerb.Read, Value = call.ToByteString() };
-        Response response = await session.SendAsync(request, cancellationToken);
-        if (response is { ErrCode: ServerError.Other, HasReason: false })
-        {
-            // A node that has not been upgraded yet does not know this kind, and so proves nothing.
-            return new();
-        }
-
-        return response.HasErrCode ? throw ServerError.From(request, response) : ReadAnswer.Parser.ParseFrom(response.Value);
-    }
-
-    /// <summary>Guesses from times and authors whether a revision divides a transaction's changes to the directory.</summary>
-    internal async Task<bool> MaySplitTransactionAsync(long revision, long now, CancellationToken cancellationToken)
-    {
-        var request = new Request
-        {
-            Verb = DoozerVerb.History,
-            Path = DoozerPath.Combine(path, "**"),
-            Rev = Math.Min(now, revision + DoozerTransaction.MaxParts),
-            Offset = DoozerTransaction.MaxParts + 1,
-        };
-        Response response = await session.SendAsync(request, cancellationToken);
-        if (response.HasErrCode)
-        {
-            // A token may roll back its own files without permission to read the history of the whole directory.
-            return false;
-        }
-
-        IList<HistoryChange> newestFirst = HistoryAnswer.Parser.ParseFrom(response.Value).Changes;
-        HistoryChange? kept = newestFirst.FirstOrDefault(change => change.Rev <= revision);
-        HistoryChange? undone = newestFirst.LastOrDefault(change => change.Rev > revision);
-        return kept is not null && undone is not null
-            && new ChangeStamp(kept.TimeMs, kept.Author).SharesTransactionWith(new(undone.TimeMs, undone.Author));
-    }
-
     /// <summary>Returns the readable patterns, the target's revision, and the denial of another pattern.</summary>
     private async Task<(List<string> Patterns, long To, CommandException? Denial)> ResolveAllAsync(
         RollbackTarget target, long now, CancellationToken cancellationToken)

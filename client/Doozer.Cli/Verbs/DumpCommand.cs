@@ -41,6 +41,7 @@ internal sealed class DumpCommand : Verb
         {
             var snapshot = new SnapshotReader(session, context.Path, context.Options.Revision) { IsCopy = true };
             isEmpty = await PrintAsync(context, snapshot.ReadFilesAsync(cancellationToken), cancellationToken);
+            await new TransactionEvidence(context, session).WarnOfPartialCopyAsync(context.Path, cancellationToken);
         }
         catch (ServerErrorException exception) when (exception.Code == ServerError.UnknownVerb)
         {

@@ -37,7 +37,8 @@ internal sealed class ExportCommand : Verb
         using Session session = await context.OpenSessionAsync(cancellationToken);
         var files = new List<TreeFile>();
         var omitted = new OmittedFiles();
-        var snapshot = new SnapshotReader(session, DoozerPath.Combine(directory, "**"), context.Options.Revision) { IsCopy = true };
+        string glob = DoozerPath.Combine(directory, "**");
+        var snapshot = new SnapshotReader(session, glob, context.Options.Revision) { IsCopy = true };
         await foreach (SnapshotFile file in snapshot.ReadFilesAsync(cancellationToken))
         {
             omitted.Add(file.Path, file.Value.Span, file.Lease);
@@ -47,6 +48,7 @@ internal sealed class ExportCommand : Verb
             }
         }
 
+        await new TransactionEvidence(context, session).WarnOfPartialCopyAsync(glob, cancellationToken);
         if (omitted.Notice is { } notice)
         {
             context.Console.WriteWarning(notice);

@@ -86,13 +86,12 @@ internal sealed class RollbackCommand : Verb
             return ExitCode.Success;
         }
 
-        ReadAnswer splits = await reader.FindSplitsAsync(to, cancellationToken);
+        var evidence = new TransactionEvidence(context, session);
+        ReadAnswer splits = await evidence.ExamineAsync(path, to, ReadConsistency.Linearizable, cancellationToken);
         Revision? before = splits.BeforeTransaction > 0 ? new(splits.BeforeTransaction) : null;
-        if (!splits.Complete && before is null && await reader.MaySplitTransactionAsync(to, from, cancellationToken))
+        if (!splits.Complete && before is null)
         {
-            context.Console.WriteWarning(
-                $"revision {to} seems to be inside a transaction, so only a part of that is undone; "
-                + "in 'doozer log', choose the last of the changes that have the same time");
+            await evidence.WarnIfInsideAsync(DoozerPath.Combine(path, "**"), to, from, "undone", cancellationToken);
         }
 
         IReadOnlyList<DoozerTransaction> transactions = plan.ToTransactions(await session.GetBytesMaxAsync(cancellationToken));

@@ -86,8 +86,11 @@ public sealed class RollbackTests : IAsyncLifetime
         Assert.Equal(isRefused, result.Error.Contains($"use revision {before}", StringComparison.Ordinal));
     }
 
-    [Fact]
-    public async Task Rollback_TargetSeemsInsideATransactionThatLeftTheHistory_OnlyWarns()
+    [Theory]
+    [InlineData("rollback /config --to REV")]
+    [InlineData("-r REV dump /config/**")]
+    [InlineData("-r REV export /config")]
+    public async Task Command_RevisionSeemsInsideATransactionThatLeftTheHistory_OnlyWarns(string command)
     {
         long before = await TransferAsync();
         for (int i = 0; i < 1100; i++)
@@ -95,7 +98,7 @@ public sealed class RollbackTests : IAsyncLifetime
             Store.Nop();
         }
 
-        CommandResult result = await RunAsync("rollback", "/config", "--to", $"{before + 1}");
+        CommandResult result = await RunAsync(command.Replace("REV", $"{before + 1}", StringComparison.Ordinal).Split(' '));
 
         Assert.Equal(0, result.ExitCode);
         Assert.Contains("seems to be inside a transaction", result.Error, StringComparison.Ordinal);
