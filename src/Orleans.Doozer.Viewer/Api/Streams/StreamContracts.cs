@@ -24,6 +24,9 @@ internal sealed record StreamsReply : StreamTotalsReply
 
     public int Problems { get; init; }
 
+    /// <summary>Gets the number of batches, on which the cost of the request depends.</summary>
+    public int Examined { get; init; }
+
     public int Unexamined { get; init; }
 
     public int Matching { get; init; }

@@ -49,6 +49,7 @@ internal sealed class StreamRoutes(ViewerNode node, ReadBarrier barrier, TimePro
             RetryWarning = StreamRepair.WarnOfRetry(scan.Streams.SelectMany(static stream => stream.Batches)) ?? "",
             Count = scan.Streams.Count,
             Problems = scan.Streams.Count(static stream => stream.NeedsAttention),
+            Examined = scan.Examined,
             Unexamined = scan.Unexamined,
             Matching = matching.Count,
             Streams = [.. matching.Take(count).Select(StreamReplies.Describe)],

@@ -53,6 +53,7 @@ import { PolledFeed } from '../polled-feed.js';
  * @property {string} retryWarning
  * @property {number} count
  * @property {number} problems
+ * @property {number} examined
  * @property {number} unexamined
  * @property {number} matching
  * @property {Stream[]} streams
@@ -101,14 +102,15 @@ export function createTotalsFeed(http, changed) {
 export function createStreamFeed(http, filter, changed) {
     /** @type {StreamList} */
     const empty = {
-        at: 0, providerCount: 0, providers: [], retryWarning: '', count: 0, problems: 0, unexamined: 0, matching: 0, streams: [],
+        at: 0, providerCount: 0, providers: [], retryWarning: '', count: 0, problems: 0, examined: 0, unexamined: 0, matching: 0,
+        streams: [],
     };
     return new PolledFeed(http, {
         subject: 'streams',
         route: '/api/streams',
         empty,
         parameters: () => toParameters(filter, {}),
-        pauseAfter: ({ providers }) => pauseFor(providers.reduce((sum, { backlog, failed }) => sum + backlog + failed, 0)),
+        pauseAfter: ({ examined }) => pauseFor(examined),
     }, changed);
 }
 
