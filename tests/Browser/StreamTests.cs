@@ -54,6 +54,25 @@ public sealed class StreamTests(Browser browser, SharedWritableNode node)
     }
 
     [SkippableFact]
+    public async Task Discard_OfAnOverdueBatch_KeepsTheScheduledOne()
+    {
+        await using var site = await node.VisitAsync(browser);
+        await site.AddBatchAsync("later", 1, "later 1", "delayed/0032000000000000-0");
+        await site.AddBatchAsync("later", 2, "later 1", "delayed/0001000000000000-0");
+        var page = await site.OpenAsAsync("/streams");
+        await Expect(page.Stream("later/1").Locator("[data-label=Scheduled]")).ToHaveTextAsync("2");
+        await page.SaveScreenshotAsync("streams-scheduled");
+        await page.Stream("later/1").GetByRole(AriaRole.Link).ClickAsync();
+
+        await page.Batch("Overdue").ExactButton("Discard").ClickAsync();
+        await page.GetByTestId("agree").ClickAsync();
+
+        await Expect(page.GetByTestId("stream-summary")).ToContainTextAsync("1 scheduled batch, the first due 2984-");
+        await Expect(page.GetByTestId("batch").GetByTestId("stream-state")).ToHaveTextAsync(["Scheduled"]);
+        Assert.Empty(site.Faults);
+    }
+
+    [SkippableFact]
     public async Task DiscardAllFailed_ABatchFailsDuringTheConfirmation_KeepsItAndTheQueuedOnes()
     {
         await using var site = await node.VisitAsync(browser);

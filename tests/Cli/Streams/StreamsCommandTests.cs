@@ -41,6 +41,42 @@ public sealed class StreamsCommandTests : EncryptionTest
     }
 
     [Fact]
+    public async Task List_HasDelayedBatches_CountsThemApartFromTheBacklog()
+    {
+        await DelayAsync("later", year: 2999);
+        await DelayAsync("later", year: 2998);
+        await DelayAsync("stuck", year: 1999);
+        await PublishAsync("fine");
+        await AppendAsync($"{Files.Delayed}/-foreign", [1]);
+
+        CommandResult text = await RunAsync("streams");
+        JsonNode later = await JsonAsync("streams", "show", "orders/later");
+
+        Assert.Matches(
+            @"\nshop/events +orders/stuck +overdue +0 +0 +- +1 +1999-.*\nshop/events +orders/fine +queued +1 +0 .*"
+                + @"\nshop/events +orders/later +scheduled +0 +0 +- +2 +2998-.*\n$",
+            text.Output);
+        Assert.Contains(FailureHints.OverdueRemedy, text.Error, StringComparison.Ordinal);
+        Assert.Equal((2, 0), ((int)later["stream"]!["scheduled"]!, (int)later["stream"]!["overdue"]!));
+        Assert.Equal([2998, 2999], later["batches"]!.AsArray().Select(batch => ((DateTimeOffset)batch!["due"]!).Year));
+    }
+
+    [Fact]
+    public async Task Discard_StreamHasDelayedBatches_TakesOnlyTheOneThatIsNamed()
+    {
+        string kept = await DelayAsync("a", year: 1999);
+        string named = await DelayAsync("a", year: 2999);
+        await PublishAsync("a");
+
+        await RunAsync("streams", "discard", "--all", "--queued", "--force");
+        Assert.Equal([kept, named], ListFiles().Select(file => file.Path));
+        Assert.Contains("2999-", (await RunAsync("streams", "show", named)).Output, StringComparison.Ordinal);
+        await RunAsync("streams", "discard", IdOf(named), "--force");
+
+        Assert.Equal(kept, Assert.Single(ListFiles()).Path);
+    }
+
+    [Fact]
     [Trait(Tier.Name, Tier.Ci)]
     public async Task List_BacklogHasManyPages_CountsAllBatches()
     {
@@ -333,6 +369,9 @@ public sealed class StreamsCommandTests : EncryptionTest
     };
 
     private Task<string> PublishAsync(string key) => AppendAsync(Files.QueueOf(0), Batch(key, ["event"]));
+
+    private Task<string> DelayAsync(string key, int year) => AppendAsync(
+        DelayedBatches.DirectoryOf(Files.Root, queue: 0, new(year, 6, 1, 0, 0, 0, TimeSpan.Zero)), Batch(key, ["event"]));
 
     private async Task<string> BlockAsync(string queued, string reason, FailureCause cause = FailureCause.Error)
     {

@@ -37,6 +37,19 @@ public sealed class CapacityAdmissionTests
     }
 
     [Fact]
+    public void Check_ShareIsFullAndTheQueueIsEmpty_AdmitsTheMoveOfADelayedBatchUnlessItGrows()
+    {
+        var path = $"{DelayedBatches.DirectoryOf("/orleans-stream/shop/events", 0, DateTimeOffset.UnixEpoch)}/0000000000000001";
+        Assert.True(TryWrite(Write(path, 1000)));
+        _shareBytes = 1000;
+        var move = DelayedBatches.PlanMoves([_store.Current.GetEntry(path)!], DateTimeOffset.UnixEpoch).Single();
+        var larger = move with { Then = [move.Then[0], move.Then[1] with { Value = new byte[2000] }] };
+
+        Assert.Equal(CapacityVerdict.Fits, _admission.Check(_store, new(Request(1), move), Memory, 0, out _));
+        Assert.Equal(CapacityVerdict.Full, _admission.Check(_store, new(Request(1), larger), Memory, 0, out _));
+    }
+
+    [Fact]
     public void Check_OlderMember_RejectsInsteadOfEvicting()
     {
         Assert.InRange(Fill(_ => Write("/config/a/x", 3000)), 250, 350);

@@ -11,11 +11,13 @@ public sealed class AdmissionPolicyTests
     private const int Limit = 1_000_000;
     private const string Root = "/orleans-stream/shop/events";
     private const string Batch = $"{Root}/0/0000000000000001";
+    private const string Delayed = $"{Root}/delayed/0000000000000001-1/0000000000000001";
 
     private static readonly string Author = AuthorName.OfToken("shop");
     private static readonly string[] Limits = ["size", "tokens' share", "memory", "disk", "quota"];
     private static readonly DoozerCompare IsQueued = new(Batch, CompareKind.Exists);
     private static readonly DoozerWrite Append = new(WriteKind.Append, $"{Root}/1", new byte[10]);
+    private static readonly DoozerWrite Delay = Append with { Path = $"{Root}/delayed/0000000000000002-1" };
     private static readonly DoozerWrite Mark = Set($"{Root}/applied/0/0000000000000001/state", 2);
     private static readonly DoozerWrite State = Set("/grain/shop/Default/cart/state", 10);
     private static readonly DoozerWrite Delete = new(WriteKind.Delete, Batch);
@@ -25,8 +27,10 @@ public sealed class AdmissionPolicyTests
         ["publication"] = new([], [Append, State], []),
         ["publication if the batch is gone"] = new([IsQueued], [], [Append]),
         ["publication beside a missing batch"] = new([new(Batch, CompareKind.At, Revision.Missing)], [Append], []),
+        ["delayed publication"] = new([], [Delay, State], []),
         ["move with a record"] = new([IsQueued], [Delete, Move(0), Append with { Path = $"{Root}/failed/reasons/0/1" }], []),
         ["handler's publication"] = new([IsQueued], [State, Append], []),
+        ["handler's delayed publication"] = new([IsQueued], [State, Append, Delay], []),
         ["commit with a mark and events"] = new([new(Batch, CompareKind.At, new(1))], [Append, Mark, State], []),
         ["commit with a mark"] = new([IsQueued], [Mark, State], []),
         ["move"] = new([IsQueued], [Delete, Move(0)], []),
@@ -39,12 +43,14 @@ public sealed class AdmissionPolicyTests
         {
             foreach (var (index, write) in Writes.Keys.Index())
             {
-                rows.Add(limit, write, index < 6 ? 90 : 95, index < 4 ? 4 : 1);
+                rows.Add(limit, write, index < 8 ? 90 : 95, index < 5 ? 4 : 1);
             }
         }
 
         return rows;
     }
+
+    public static TheoryData<string> EachLimit() => [.. Limits];
 
     [Theory]
     [MemberData(nameof(Rows))]
@@ -66,6 +72,43 @@ public sealed class AdmissionPolicyTests
         }
     }
 
+    [Theory]
+    [MemberData(nameof(EachLimit))]
+    public void Write_DelayedBatchesHaveHalfOfTheBacklogsRoom_IsRefusedOnlyIfItIsDelayedAndAfterTheWarning(string limit)
+    {
+        foreach (var data in (int[])[0, Limit / 2])
+        {
+            var half = ((Limit * 9 / 10) - data) / 4 / 2;
+            var warned = FillWithDelayed(data, half - (Limit / 100));
+            var below = FillWithDelayed(data, half - 1000);
+            var above = FillWithDelayed(data, half + 1000);
+
+            Assert.DoesNotContain(Writes, write => IsRefused(limit, below, write.Value));
+            Assert.Equal(
+                ["delayed publication", "handler's delayed publication"],
+                Writes.Keys.Where(write => IsRefused(limit, above, Writes[write])));
+            Assert.Contains("delayed events", FindRefusal(limit, above, Writes["delayed publication"]));
+            Assert.True(limit == "quota" || UsageOf(limit, warned).Reported.NeedsWarning);
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(EachLimit))]
+    public void Move_OfADelayedBatchBeyondTheLimit_IsAdmittedUnlessItGrows(string limit)
+    {
+        var store = FillWithDelayed(Limit, Limit / 10);
+        var move = DelayedBatches.PlanMoves([store.Current.GetEntry(Delayed)!], DateTimeOffset.MaxValue).Single();
+        var larger = move with { Then = [move.Then[0], move.Then[1] with { Value = new byte[Limit / 9] }] };
+        var full = new CapacityShare(Limit) { UsedBytes = 2 * Limit };
+
+        Assert.False(IsRefused(limit, store, move));
+        Assert.True(AdmissionPolicy.IsAdmittedBeyondLimit(store.Current, move, full, Limit));
+        Assert.True(IsRefused(limit, store, larger));
+
+        // Without its condition, concurrent copies of the move could all succeed.
+        Assert.True(IsRefused("quota", store, move with { If = [IsQueued] }));
+    }
+
     [Fact]
     public void Move_OfABatchThatFitsTheQuotaOnlyOnce_IsAdmittedUnlessItGrowsOrIsAnothersBatch()
     {
@@ -83,12 +126,16 @@ public sealed class AdmissionPolicyTests
     {
         var store = Fill(1000, 500);
         Apply(store, "shop", Set(Batch, 700), Mark, Set("/orleans-streams/other", 90), Mark with { Kind = WriteKind.Delete });
+        Apply(store, "shop", Set(Delayed, 300));
 
         foreach (var each in (StateMachine[])[store, StateMachine.CreateGenesis([], new(), store.Current)])
         {
-            Assert.Equal(Batch.Length + 700, each.StreamBytes);
-            Assert.Equal(MemoryCost.OfFiles(1, each.StreamBytes), each.StreamMemoryBytes);
-            Assert.Equal(TokenLimits.SizeOf(Batch, 700), each.Current.StreamBytesOf(Author));
+            Assert.Equal(Batch.Length + 700 + Delayed.Length + 300, each.StreamBytes);
+            Assert.Equal(MemoryCost.OfFiles(2, each.StreamBytes), each.StreamMemoryBytes);
+            Assert.Equal(Delayed.Length + 300, each.DelayedBytes);
+            Assert.Equal(MemoryCost.OfFiles(1, each.DelayedBytes), each.DelayedMemoryBytes);
+            Assert.Equal(TokenLimits.SizeOf(Delayed, 300), each.Current.DelayedBytesOf(Author));
+            Assert.Equal(TokenLimits.SizeOf(Batch, 700) + TokenLimits.SizeOf(Delayed, 300), each.Current.StreamBytesOf(Author));
         }
     }
 
@@ -143,6 +190,13 @@ public sealed class AdmissionPolicyTests
         return store;
     }
 
+    private static StateMachine FillWithDelayed(int dataBytes, int delayedBytes)
+    {
+        var store = Fill(dataBytes, backlogBytes: 0);
+        Apply(store, "shop", Set(Delayed, delayedBytes));
+        return store;
+    }
+
     private static void Apply(StateMachine store, string token, params DoozerWrite[] writes)
     {
         var command = new Command(null, new([], writes, [])) { Author = AuthorName.OfToken(token) };
@@ -154,9 +208,12 @@ public sealed class AdmissionPolicyTests
             ? AdmissionPolicy.CheckCeiling(store.Current, transaction, ceiling, usage)
             : null;
 
-    private static bool IsRefused(string limit, StateMachine store, DoozerTransaction transaction) => limit == "quota"
-        ? AdmissionPolicy.CheckQuota(store.Current, transaction, Author, Limit, () => 0) is not null
-        : CheckCeiling(store, transaction, UsageOf(limit, store)) is not null;
+    private static bool IsRefused(string limit, StateMachine store, DoozerTransaction transaction) =>
+        FindRefusal(limit, store, transaction) is not null;
+
+    private static string? FindRefusal(string limit, StateMachine store, DoozerTransaction transaction) => limit == "quota"
+        ? AdmissionPolicy.CheckQuota(store.Current, transaction, Author, Limit, () => 0)?.Problem
+        : CheckCeiling(store, transaction, UsageOf(limit, store));
 
     private static StoreUsage UsageOf(string limit, StateMachine store)
     {
@@ -173,6 +230,8 @@ public sealed class AdmissionPolicyTests
             DiskBytes = store.Current.SizeBytes,
             MaxDiskBytes = limit == "disk" ? Limit : Ample,
             StreamMemoryBytes = store.StreamBytes,
+            DelayedBytes = store.DelayedBytes,
+            DelayedMemoryBytes = store.DelayedBytes,
         })!;
     }
 }

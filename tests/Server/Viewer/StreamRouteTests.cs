@@ -56,6 +56,30 @@ public sealed class StreamRouteTests : TenantSiteTest
     }
 
     [Fact]
+    public async Task DelayedBatches_OneIsOverdue_AreListedAndAreAProblemUntilItIsDiscarded()
+    {
+        var overdue = $"{DelayedBatches.DirectoryOf(Root, 3, DateTimeOffset.UtcNow.AddMinutes(-5))}/2";
+        Store.Set($"{DelayedBatches.DirectoryOf(Root, 3, DateTimeOffset.UtcNow.AddDays(1))}/1", Numbered(1));
+        Store.Set(overdue, Numbered(2));
+        Store.Set($"{Root}/delayed/----------------a-b/-", "foreign");
+        Store.Set($"{Root}/delayed/-----------------3/-", "foreign");
+        await SignInAsync(Token);
+
+        var before = await Site.GetJsonAsync("/api/streams");
+        Assert.Equal("overdue 0 2 1", Fields(Single(before, "streams"), "status", "backlog", "scheduled", "overdue"));
+        Assert.Equal("2", Fields(before, "examined"));
+        Assert.True(Single(before, "providers").TryGetProperty("problem", out _));
+        Assert.Equal("overdue scheduled", await ListAsync(Orders, "batches", "state"));
+        Assert.True((await Site.GetJsonAsync($"/api/batch?path={overdue}")).TryGetProperty("due", out _));
+        await RequireRefusedAsync(HttpMethod.Post, $"/api/batch?path={overdue}&command=retry", HttpStatusCode.Conflict);
+        await PostAsync($"/api/batch?path={overdue}&command=discard");
+
+        var after = await Site.GetJsonAsync("/api/streams");
+        Assert.Equal("scheduled 0 1 0", Fields(Single(after, "streams"), "status", "backlog", "scheduled", "overdue"));
+        Assert.False(Single(after, "providers").TryGetProperty("problem", out _));
+    }
+
+    [Fact]
     public async Task Batches_MoreThanTheLimit_StartWithTheBlockingOneAndGiveTheTotal()
     {
         Fail("orders 1");

@@ -55,7 +55,9 @@ internal static class Copies
         await WriteAsync(cell, Encoding.UTF8.GetString(output.ToArray()), "load");
     }
 
-    public static async Task DumpAsync(Cell cell) => await WriteAsync(cell, await cell.RunAsync("dump", cell.Glob), "load");
+    public static Task DumpAsync(Cell cell) => DumpAsync(cell, cell.Glob);
+
+    public static async Task DumpAsync(Cell cell, string glob) => await WriteAsync(cell, await cell.RunAsync("dump", glob), "load");
 
     public static async Task ExportAsync(Cell cell)
     {
