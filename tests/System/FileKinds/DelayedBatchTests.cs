@@ -59,7 +59,7 @@ public sealed class DelayedBatchTests(TwoClusters clusters) : IClassFixture<TwoC
 
     private static async Task RollBackAsync(Cell cell, Revision target)
     {
-        await cell.RunAsync("rollback", "/", "--to", $"{target}");
+        await cell.RunAsync("rollback", "/", "--to", $"{target}", "--force");
         Assert.Contains(OrleansFiles.Streams, $"{cell.Messages}", StringComparison.Ordinal);
     }
 
