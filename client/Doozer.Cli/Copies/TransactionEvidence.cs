@@ -30,7 +30,7 @@ internal sealed class TransactionEvidence(VerbContext context, Session session)
         return response.HasErrCode ? throw ServerError.From(request, response) : ReadAnswer.Parser.ParseFrom(response.Value);
     }
 
-    /// <summary>Warns if a copy at the revision of <c>-r</c> seems to have a part of a transaction that the node cannot refuse.</summary>
+    /// <summary>Warns if a copy at a revision that has left the history seems to have a part of a transaction.</summary>
     internal async Task WarnOfPartialCopyAsync(string glob, CancellationToken cancellationToken)
     {
         long revision = context.Options.Revision;

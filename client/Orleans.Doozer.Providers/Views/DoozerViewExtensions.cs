@@ -10,7 +10,7 @@ public static class DoozerViewExtensions
 {
     /// <summary>Registers a <see cref="StateView{TRow}"/>, which the silo loads in the background when it starts.</summary>
     /// <typeparam name="TGrain">A concrete grain class. A derived class needs a view of its own.</typeparam>
-    /// <typeparam name="TState">The class of one of its states, from <c>Grain&lt;T&gt;</c> or <c>IPersistentState&lt;T&gt;</c>.</typeparam>
+    /// <typeparam name="TState">The <c>T</c> of its <c>Grain&lt;T&gt;</c> or <c>IPersistentState&lt;T&gt;</c>.</typeparam>
     /// <typeparam name="TRow">An immutable class that no other view uses.</typeparam>
     /// <param name="builder">The silo.</param>
     /// <param name="project">Returns a state's row, or null to omit it. It must depend only on its arguments.</param>
@@ -36,7 +36,7 @@ public static class DoozerViewExtensions
     /// Makes a write of a state throw <see cref="DuplicateKeyException"/> if it takes a value that another grain of the class has.
     /// </summary>
     /// <typeparam name="TGrain">A concrete grain class. A derived class needs a key of its own.</typeparam>
-    /// <typeparam name="TState">The class of one of its states, from <c>Grain&lt;T&gt;</c> or <c>IPersistentState&lt;T&gt;</c>.</typeparam>
+    /// <typeparam name="TState">The <c>T</c> of its <c>Grain&lt;T&gt;</c> or <c>IPersistentState&lt;T&gt;</c>.</typeparam>
     /// <param name="builder">The silo. Every silo that has the grain class needs this call.</param>
     /// <param name="name">The key's name, for <see cref="DuplicateKeyException.KeyName"/> and messages.</param>
     /// <param name="getValue">
@@ -51,11 +51,13 @@ public static class DoozerViewExtensions
         return Add(builder, new($"{typeof(TGrain)}.{name}", IsUnique: true, services =>
         {
             var declared = ViewedState.Find<TState>(services, typeof(TGrain), subject);
-            var view = CreateView<TState>(
-                services, subject, declared, (grain, state) => getValue(state) is { } value ? (grain, value) : default((object?, string?)));
+            var view = CreateView<TState>(services, subject, declared, Project);
             declared.Storage.UniqueKeys.Add(new(name, view, state => state is TState typed ? getValue(typed) : null));
             return view;
         }));
+
+        // The row is the grain, which the health check names.
+        (object?, string?) Project(GrainId grain, TState state) => getValue(state) is { } value ? (grain, value) : (null, null);
     }
 
     private static ISiloBuilder Add(ISiloBuilder builder, ViewRegistration registration)
@@ -75,7 +77,8 @@ public static class DoozerViewExtensions
     {
         var (storage, client, source) = declared;
         var store = new ClientViewStore(client);
-        var rows = new RowProjector(source, store, storage.Codec, (grain, plain) => project(grain, storage.Deserialize<TState>(plain)));
+        var rows = new RowProjector(
+            source, store, storage.Codec, (grain, plain) => project(grain, storage.Deserialize<TState>(plain)));
         return new(subject, source, new(source, store, rows), DoozerClock.Of(services), StartFairlyAsync);
     }
 

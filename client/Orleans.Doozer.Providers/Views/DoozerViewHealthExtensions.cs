@@ -16,6 +16,7 @@ public static class DoozerViewHealthExtensions
         this IHealthChecksBuilder builder, string name = "doozer-views", IEnumerable<string>? tags = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        return builder.Add(new(name, provider => new ViewHealthCheck(provider.GetService<SiloViews>()), HealthStatus.Degraded, tags));
+        return builder.Add(
+            new(name, provider => new ViewHealthCheck(provider.GetService<SiloViews>()), HealthStatus.Degraded, tags));
     }
 }

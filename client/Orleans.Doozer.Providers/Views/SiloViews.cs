@@ -28,7 +28,8 @@ internal sealed partial class SiloViews : ILifecycleParticipant<ISiloLifecycle>,
         _views = new(() => Create(services, [.. registrations]));
         AddGauge("doozer.view.rows", "{row}", "Rows of a view.", static view => view.Table.Entries.Count);
         AddGauge("doozer.view.lag", "s", "Time since a view was last known to be current.", static view => view.Lag.TotalSeconds);
-        AddGauge("doozer.view.unreadable", "{state}", "States that a view cannot read.", static view => view.Table.Unreadable.Count);
+        AddGauge(
+            "doozer.view.unreadable", "{state}", "States that a view cannot read.", static view => view.Table.Unreadable.Count);
     }
 
     /// <exception cref="OrleansConfigurationException">A registration is wrong.</exception>

@@ -44,7 +44,8 @@ public sealed class StateView<TRow>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="DoozerUnavailableException">The view is not current within 15 s.</exception>
     /// <exception cref="OrleansException">A state cannot be read, so the answer could be incomplete.</exception>
-    public async Task<IReadOnlyList<TRow>> QueryAsync(Func<TRow, bool>? filter = null, CancellationToken cancellationToken = default)
+    public async Task<IReadOnlyList<TRow>> QueryAsync(
+        Func<TRow, bool>? filter = null, CancellationToken cancellationToken = default)
     {
         var table = await _follower.CatchUpAsync(cancellationToken).ConfigureAwait(false);
         var rows = RowsOf(table, table.Entries);

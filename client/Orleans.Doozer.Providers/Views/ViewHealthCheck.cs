@@ -32,8 +32,8 @@ internal sealed class ViewHealthCheck(SiloViews? silo) : IHealthCheck
         }
         catch (DoozerException exception)
         {
-            return HealthCheckResult.Degraded(
-                $"{view.Subject} has {view.Table.Entries.Count} rows and lags by {(long)view.Lag.TotalSeconds} s: {exception.Message}");
+            return HealthCheckResult.Degraded($"{view.Subject} has {view.Table.Entries.Count} rows, and lags by "
+                + $"{(long)view.Lag.TotalSeconds} s: {exception.Message}");
         }
 
         var problem = view.DescribeUnreadable(table) ?? (isUnique ? DescribeDuplicates(view, table) : null);
@@ -52,6 +52,7 @@ internal sealed class ViewHealthCheck(SiloViews? silo) : IHealthCheck
 
         var pairs = duplicates.Take(NamedDuplicates).Select(static pair => $"{pair.First.Row} and {pair.Other.Row}");
         var more = duplicates.Count > NamedDuplicates ? $", and {duplicates.Count - NamedDuplicates} more pairs" : "";
-        return $"{view.Subject} has the same value in the grains {string.Join(", ", pairs)}{more}. Change or clear one of each pair";
+        return $"{view.Subject} has the same value in the grains {string.Join(", ", pairs)}{more}. "
+            + "Change or clear one of each pair";
     }
 }

@@ -21,7 +21,8 @@ internal sealed class EmbeddedOrders(string directory) : IOrderStore
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         await _silos.StartAsync(cancellationToken);
-        _views = [.. Enumerable.Range(0, ProviderSilos.Count).Select(silo => _silos.ServicesOf(silo).GetRequiredService<StateView<OrderRow>>())];
+        var services = Enumerable.Range(0, ProviderSilos.Count).Select(_silos.ServicesOf);
+        _views = [.. services.Select(silo => silo.GetRequiredService<StateView<OrderRow>>())];
     }
 
     // The storage is called directly, so that the orders have no activations, as after a restart.

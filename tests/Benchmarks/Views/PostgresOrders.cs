@@ -22,7 +22,8 @@ internal sealed class PostgresOrders(NpgsqlDataSource database) : IOrderStore
     public async Task<int> CountOrdersAsync(int customer)
     {
         await using var command = Create(
-            "select id, customer, status from orders where customer = $1", [IOrderStore.CustomerOf(customer * IOrderStore.OrdersPerCustomer)]);
+            "select id, customer, status from orders where customer = $1",
+            [IOrderStore.CustomerOf(customer * IOrderStore.OrdersPerCustomer)]);
         await using var reader = await command.ExecuteReaderAsync();
         var rows = new List<OrderRow>();
         while (await reader.ReadAsync())

@@ -66,10 +66,13 @@ public sealed class TransactionSplitTests
                 foreach (var files in Scopes.Select(path => Glob.Parse(DoozerPath.Combine(path, "**"))))
                 {
                     var transaction = changes.FindAll(change => change.Transaction == last.Transaction);
-                    var sides = transaction.Where(change => files.IsMatch(change.Path)).GroupBy(change => change.Revision > last.Revision);
+                    var sides = transaction.Where(change => files.IsMatch(change.Path))
+                        .GroupBy(change => change.Revision > last.Revision);
                     long? expected = sides.Count() == 2 ? transaction[0].Revision - 1 : null;
 
-                    Assert.Equal(expected, TransactionSplits.FindBeforePartialCopy(machine.History, files, new(last.Revision))?.Value);
+                    var found = TransactionSplits.FindBeforePartialCopy(machine.History, files, new(last.Revision));
+
+                    Assert.Equal(expected, found?.Value);
                 }
             }
         });

@@ -138,7 +138,8 @@ public sealed class TransactionTests
     public void Add_ToAnEphemeralFile_KeepsItsLeaseFromFormat8(int format, long written, long expected)
     {
         _machine.Apply(Set("/ctl/node/A/format", $"{format}"), Set("/ctl/node/A/addr"));
-        Commit([], [Put(new LeaseId(7).Path, "1000"), Put(new LeaseId(9).Path, "1000"), Put("/n", "1") with { Lease = new(7) }], []);
+        _machine.Apply(Set(new LeaseId(7).Path, "1000"), Set(new LeaseId(9).Path, "1000"));
+        Commit([], [Put("/n", "1") with { Lease = new(7) }], []);
 
         Commit([], [Put("/n", "2") with { Kind = WriteKind.Add, Lease = new(written) }], []);
 

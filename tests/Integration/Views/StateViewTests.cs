@@ -62,7 +62,8 @@ public sealed class StateViewTests : IsolatedStoreTest
             });
             if (route == "binary")
             {
-                silo.Services.AddSingleton<IGrainStorageSerializer>(each => new OrleansGrainStorageSerializer(each.GetRequiredService<Serializer>()));
+                silo.Services.AddSingleton<IGrainStorageSerializer>(
+                    each => new OrleansGrainStorageSerializer(each.GetRequiredService<Serializer>()));
             }
 
             if (route == "skewed")
@@ -77,7 +78,8 @@ public sealed class StateViewTests : IsolatedStoreTest
     {
         var projections = 0;
         using var host = await ViewApplication.StartAsync(Store.Client, silo => silo.AddDoozerGrainStorageAsDefault()
-            .AddStateView<NamedStateGrain, Box, BoxRow>((id, box) => new($"{id.Key}", box.Text, Interlocked.Increment(ref projections)))
+            .AddStateView<NamedStateGrain, Box, BoxRow>(
+                (id, box) => new($"{id.Key}", box.Text, Interlocked.Increment(ref projections)))
             .Services.AddKeyedSingleton<TimeProvider>(DoozerClock.ServiceKey, new FakeTimeProvider()));
         await host.Services.WriteAsync("kept", "1");
         await host.Services.WriteAsync("erased", "2");
@@ -104,7 +106,8 @@ public sealed class StateViewTests : IsolatedStoreTest
         Assert.Contains("namedstate/bad", (await Assert.ThrowsAsync<OrleansException>(() => silo.WriteAsync("new", "3"))).Message);
         await silo.WriteAsync("good", "1", value: 1);
         var health = await silo.CheckAsync();
-        Assert.Equal((HealthStatus.Degraded, true), (health.Status, health.Description!.Contains(intact.Path, StringComparison.Ordinal)));
+        Assert.Equal(HealthStatus.Degraded, health.Status);
+        Assert.Contains(intact.Path, health.Description);
         Assert.Contains(("doozer.view.unreadable", 1), Observe());
 
         await Store.Client.SetAsync(intact.Path, intact.Value, Revision.Clobber);

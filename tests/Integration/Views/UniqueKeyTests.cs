@@ -103,8 +103,10 @@ public sealed class UniqueKeyTests : IsolatedStoreTest
             Assert.Equal("own", kept);
         }
 
+        // A write that keeps its value needs no fence.
         await application.RunAsync<TGrain>("bob", grain => grain.StepAsync());
-        Assert.Single(application.Scripts.Sent.Last(sent => sent.Then[^1].Path.Contains("bob", StringComparison.Ordinal)).Then, IsState);
+        var last = application.Scripts.Sent.Last(sent => sent.Then[^1].Path.Contains("bob", StringComparison.Ordinal));
+        Assert.Single(last.Then, IsState);
         await application.ExpectAsync<TGrain>("bob", 2, 1, 2);
         Assert.Equal([new("ann", "taken", 0), new("bob", "own", 2)], await application.Silo.View().QueryAsync());
 

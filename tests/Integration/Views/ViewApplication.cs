@@ -33,10 +33,12 @@ internal static class ViewApplication
 
     public static StateView<BoxRow> View(this IServiceProvider silo) => silo.GetRequiredService<StateView<BoxRow>>();
 
-    public static async Task<string[]> IdsAsync(this IServiceProvider silo) => [.. (await silo.View().QueryAsync()).Select(row => row.Id)];
+    public static async Task<string[]> IdsAsync(this IServiceProvider silo) =>
+        [.. (await silo.View().QueryAsync()).Select(row => row.Id)];
 
     public static async Task<HealthReportEntry> CheckAsync(this IServiceProvider silo) =>
-        (await silo.GetRequiredService<HealthCheckService>().CheckHealthAsync(check => check.Name == "doozer-views")).Entries.Single().Value;
+        (await silo.GetRequiredService<HealthCheckService>().CheckHealthAsync(check => check.Name == "doozer-views"))
+        .Entries.Single().Value;
 
     /// <summary>Reads and writes a state as a new activation would, or clears it for null.</summary>
     public static async Task WriteAsync(this IServiceProvider silo, string key, Box? box, string type = "namedstate")

@@ -91,7 +91,8 @@ internal sealed class ViewStore : IViewStore
 
     private StoreView ViewAt(string scope, Revision revision)
     {
-        if (_machine.History.FindLastPurged(scope, revision.Next) is not null || !_machine.History.TryGetView(revision, out var view))
+        if (_machine.History.FindLastPurged(scope, revision.Next) is not null
+            || !_machine.History.TryGetView(revision, out var view))
         {
             throw new DoozerTooLateException("purged or compacted");
         }
@@ -102,7 +103,8 @@ internal sealed class ViewStore : IViewStore
     private HistoryRange Read(string glob, Revision from, Revision last)
     {
         var pattern = Glob.Parse(glob);
-        var range = HistoryRange.ReadAsync(_machine, from, last, _world.Random.Next(1, 5), path => pattern.IsMatch(path), Time, default);
+        var range = HistoryRange.ReadAsync(
+            _machine, from, last, _world.Random.Next(1, 5), path => pattern.IsMatch(path), Time, default);
         return range.IsCompleted ? range.Result : throw new InvalidOperationException("the scan has left the simulation's thread");
     }
 

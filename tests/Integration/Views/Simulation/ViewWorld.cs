@@ -96,7 +96,9 @@ internal sealed class ViewWorld
     private static DoozerWrite[] WritesOf(GrainId grain, string? value)
     {
         var path = Files.Of(grain, StateName);
-        var state = value is null ? new DoozerWrite(WriteKind.Delete, path) : new(WriteKind.Set, path, Encoding.UTF8.GetBytes(value));
+        var state = value is null
+            ? new DoozerWrite(WriteKind.Delete, path)
+            : new(WriteKind.Set, path, Encoding.UTF8.GetBytes(value));
         return OrleansFiles.FindNameRecord(path) is { } record
             ? [new(state.Kind, record, NameRecord.Format(grain, StateName)), state]
             : [state];
@@ -112,7 +114,8 @@ internal sealed class ViewWorld
             var value = Encoding.UTF8.GetString(plain.Span);
             return value == Damaged ? throw new FormatException(Damaged) : (grain, value);
         });
-        return new("value", new("the view", Source, new(Source, _store, rows), _store.Time, loop => loop()), state => (string?)state);
+        var view = new ViewFollower("the view", Source, new(Source, _store, rows), _store.Time, step => step());
+        return new("value", view, state => (string?)state);
     }
 
     private void RunStep()
@@ -182,7 +185,8 @@ internal sealed class ViewWorld
         var table = await round;
         var state = _store.StateAt(table.Revision);
         Assert.True(state is not null, "an answer is inside a transaction");
-        var rows = table.Entries.Select(entry => (entry.Name, entry.Key!)).Concat(table.Unreadable.Keys.Select(name => (name, Damaged)));
+        var rows = table.Entries.Select(entry => (entry.Name, entry.Key!))
+            .Concat(table.Unreadable.Keys.Select(name => (name, Damaged)));
         Assert.True(table.Revision >= acknowledged && rows.ToHashSet().SetEquals(StatesOf(state)), "a row is stale");
         Assert.All(table.Entries, entry => Assert.Equal(entry, Assert.Single(table.Find(entry.Key!))));
         Answers++;
@@ -215,7 +219,8 @@ internal sealed class ViewWorld
         }
 
         await StepAsync();
-        var transaction = KeyedWrite.AddFences(new([new(state.Path, CompareKind.At, expected)], WritesOf(grain, value), []), fences);
+        var transaction = KeyedWrite.AddFences(
+            new([new(state.Path, CompareKind.At, expected)], WritesOf(grain, value), []), fences);
         _store.Commit(Bug == ViewBug.FenceHasNoCondition ? transaction with { If = [transaction.If[0]] } : transaction);
         Assert.True(StatesOf(_store.View).Count(each => each.Value == value) <= 1, "a value is duplicated");
 
@@ -228,7 +233,8 @@ internal sealed class ViewWorld
             }
             catch (OrleansException refusal)
             {
-                Assert.True(refusal is DuplicateKeyException ? table.Find(value).Any() : !table.Unreadable.IsEmpty, refusal.Message);
+                var isJustified = refusal is DuplicateKeyException ? table.Find(value).Any() : !table.Unreadable.IsEmpty;
+                Assert.True(isJustified, refusal.Message);
                 Refusals++;
                 return false;
             }
