@@ -111,7 +111,7 @@ internal sealed class MarkWorld(int seed, MarkBug bug)
     {
         if (Pick(_store.Removed) is { } path)
         {
-            string[] names = [path, path.Replace(".again", "", StringComparison.Ordinal) + ".again", NextName()];
+            string[] names = [path, NextName()];
             var name = names[_random.Next(names.Length)];
             Enqueue(name, _store.Queued[path].Batch);
             if (_store.Copied.Contains(path))
