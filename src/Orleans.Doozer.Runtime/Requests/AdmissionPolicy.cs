@@ -80,8 +80,8 @@ internal static class AdmissionPolicy
             return null;
         }
 
-        // A delayed batch takes its room with it to its queue.
-        if (DelayedBatches.IsMove(transaction) && growth <= QuotaGrowth.Freed(view, transaction, author))
+        // A delayed or a retried batch takes its room with it to its queue.
+        if (growth <= QuotaGrowth.FreedByMove(view, transaction, author))
         {
             return null;
         }

@@ -121,6 +121,25 @@ public sealed class AdmissionPolicyTests
         Assert.True(IsRefused("quota", others, new([IsQueued], [Delete, Move(Limit / 5)], [])));
     }
 
+    [Theory]
+    [InlineData("shop", Limit / 5, true, false)]
+    [InlineData("shop", Limit / 3, true, true)]
+    [InlineData("shop", Limit / 5, false, true)]
+    [InlineData("other", Limit / 5, true, true)]
+    public void Retry_OfABatchThatFitsTheQuotaOnlyOnce_IsAdmittedIfItOnlyMovesTheTokensBatch(
+        string publisher, int bytes, bool isConditional, bool isRefused)
+    {
+        var failed = Move(Limit / 5);
+        var store = Fill(Limit * 9 / 10, backlogBytes: 0);
+        Apply(store, publisher, failed);
+        DoozerCompare unchanged = new(failed.Path, CompareKind.At, store.Current.Stat(failed.Path).Revision);
+
+        var retry = new DoozerTransaction(
+            isConditional ? [unchanged] : [], [new(WriteKind.Delete, failed.Path), Set(Batch, bytes)], []);
+
+        Assert.Equal(isRefused, IsRefused("quota", store, retry));
+    }
+
     [Fact]
     public void StreamBytes_AfterChangesAndAfterALoad_CountTheFilesOfStreamsOnce()
     {

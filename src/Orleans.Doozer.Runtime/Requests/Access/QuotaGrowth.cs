@@ -18,6 +18,29 @@ internal static class QuotaGrowth
         .Where(static write => write.Kind == WriteKind.Delete)
         .Sum(write => OwnedSize(view, write.Path, author));
 
+    /// <summary>
+    /// Returns the part of <see cref="Freed"/> for the delayed and failed batches that a transaction requires to be unchanged. Of
+    /// several concurrent transactions, only one can free each of them.
+    /// </summary>
+    public static long FreedByMove(StoreView view, DoozerTransaction transaction, string author)
+    {
+        if (transaction.Else is not [])
+        {
+            return 0;
+        }
+
+        return LastWrites(transaction.Then)
+            .Where(static write => write.Kind == WriteKind.Delete && IsOutsideItsQueue(write.Path))
+            .Where(write => Array.Exists(transaction.If, condition => RequiresUnchanged(condition, write.Path)))
+            .Sum(write => OwnedSize(view, write.Path, author));
+
+        bool RequiresUnchanged(DoozerCompare condition, string path) =>
+            condition.Kind == CompareKind.At && condition.Path == path && condition.Revision == view.Stat(path).Revision;
+
+        static bool IsOutsideItsQueue(string path) =>
+            StreamPath.TryParse(path) is { IsRecord: false } and ({ IsFailed: true } or { Due: not null });
+    }
+
     private static IEnumerable<DoozerWrite> LastWrites(DoozerWrite[] writes) => writes
         .Where(static write => write.Kind is WriteKind.Set or WriteKind.Add or WriteKind.Delete)
         .Reverse()
