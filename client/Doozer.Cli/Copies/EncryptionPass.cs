@@ -43,6 +43,12 @@ internal sealed class EncryptionPass(ValueCodec codec, string? targetKey, int by
     /// <summary>Returns the write that a file needs, or null.</summary>
     internal TreeEdit? Plan(SnapshotFile file)
     {
+        // A fence is empty, and each new unique value rewrites it.
+        if (OrleansFiles.IsFence(file.Path))
+        {
+            return null;
+        }
+
         if (TreeFile.HasOwner(file) || !EncodableFiles.Contains(file.Path) || OrleansFiles.IsCleared(file.Path, file.Value.Span))
         {
             Skipped++;

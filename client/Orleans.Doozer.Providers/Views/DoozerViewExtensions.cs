@@ -78,7 +78,11 @@ public static class DoozerViewExtensions
         var (storage, client, source) = declared;
         var store = new ClientViewStore(client);
         var rows = new RowProjector(
-            source, store, storage.Codec, (grain, plain) => project(grain, storage.Deserialize<TState>(plain)));
+            source,
+            store,
+            storage.Codec,
+            plain => storage.Deserialize<TState>(plain)!,
+            (grain, state) => project(grain, (TState)state));
         return new(subject, source, new(source, store, rows), DoozerClock.Of(services), StartFairlyAsync);
     }
 

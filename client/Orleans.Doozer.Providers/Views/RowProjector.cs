@@ -4,10 +4,18 @@ namespace Orleans.Doozer;
 /// <param name="source">The states.</param>
 /// <param name="store">Reads the name records.</param>
 /// <param name="codec">Decodes the files.</param>
-/// <param name="project">Deserializes a state, and returns its row and key. A null row omits the state.</param>
+/// <param name="deserialize">Returns the state in some decoded bytes.</param>
+/// <param name="project">Returns a state's row and key. A null row omits the state.</param>
 internal sealed class RowProjector(
-    StateSource source, IViewStore store, ValueCodec codec, Func<GrainId, ReadOnlyMemory<byte>, (object? Row, string? Key)> project)
+    StateSource source,
+    IViewStore store,
+    ValueCodec codec,
+    Func<ReadOnlyMemory<byte>, object> deserialize,
+    Func<GrainId, object, (object? Row, string? Key)> project)
 {
+    private const string UnknownId = "its grain's ID is unknown, because its name record is missing or cannot be decoded. Give this "
+        + "silo the encryption key, or let the grain write its state again while the store has room";
+
     /// <summary>Reads a file, or its absence. A state that cannot be read gives a problem instead of an exception.</summary>
     /// <param name="path">The state's path.</param>
     /// <param name="file">The file, or null.</param>
@@ -21,30 +29,31 @@ internal sealed class RowProjector(
             return new(name);
         }
 
-        if (!StateSource.IsShortened(name))
+        var isShortened = StateSource.IsShortened(name);
+        var id = isShortened
+            ? await ReadIdAsync(path, revision, cancellationToken).ConfigureAwait(false)
+            : OrleansFiles.Unescape(name);
+        if (id is null || !source.IsStateOf(path, id))
         {
-            return source.Identify(path, OrleansFiles.Unescape(name)) is { } plain
-                ? Project(name, plain, file)
-                : new(name, Problem: "its path is not that of a grain. Delete the file");
+            return new(name, Problem: isShortened ? UnknownId : "its path is not that of a grain. Delete the file");
         }
 
-        var recordPath = OrleansFiles.FindNameRecord(path)!;
-        var record = await store.GetAsync(recordPath, revision, cancellationToken).ConfigureAwait(false);
-        var id = record is null ? null : new NameRecord(recordPath, record.Value).Read(codec)?.Grain;
-        if (source.Identify(path, id) is not { } grain)
-        {
-            return new(name, Problem: "its grain's ID is unknown, because its name record is missing or cannot be decoded. Give "
-                + "this silo the encryption key, or let the grain write its state again while the store has room");
-        }
+        return source.FindGrain(id) is { } grain ? Project(name, grain, file) : new(name);
+    }
 
-        return grain.Type == source.Type ? Project(name, grain, file) : new(name);
+    private async Task<string?> ReadIdAsync(string path, Revision revision, CancellationToken cancellationToken)
+    {
+        var record = await store.GetAsync(OrleansFiles.FindNameRecord(path)!, revision, cancellationToken).ConfigureAwait(false);
+        return record is null ? null : new NameRecord(record.Path, record.Value).Read(codec)?.Grain;
     }
 
     private ViewChange Project(string name, GrainId grain, DoozerEntry file)
     {
+        object? state = null;
         try
         {
-            var (row, key) = project(grain, codec.Decode(file.Path, file.Value));
+            state = deserialize(codec.Decode(file.Path, file.Value));
+            var (row, key) = project(grain, state);
             return new(name, row is null ? null : new(name, key, row, file.Revision));
         }
         catch (ValueCodecException exception)
@@ -53,11 +62,16 @@ internal sealed class RowProjector(
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
-            var detail = ValueCodec.IsEncrypted(file.Value.Span)
-                ? " (its message is omitted, because it may quote the state)"
-                : $": {exception.Message.TrimEnd('.')}";
-            return new(name, Problem: $"{exception.GetType().Name}{detail}. Correct the file or roll it back, or deploy a build "
-                + "whose classes and functions accept it");
+            var failure = state is null
+                ? $"revision {file.Revision} cannot be deserialized: {Describe(exception)}"
+                : $"the function that was registered for it threw {Describe(exception)}";
+            return new(name, Problem: $"{failure}. If a build has changed the state's class, see 'Change a state class' in the "
+                + "providers reference. Otherwise, find a good revision with 'doozer log PATH', and run 'doozer rollback PATH "
+                + "--to REVISION'");
         }
+
+        string Describe(Exception cause) => ValueCodec.IsEncrypted(file.Value.Span)
+            ? $"{cause.GetType().Name} (its message is omitted, because it may quote the state)"
+            : $"{cause.GetType().Name}: {cause.Message.TrimEnd('.')}";
     }
 }

@@ -4,14 +4,16 @@ namespace Orleans.Doozer;
 internal sealed class StateSource
 {
     private readonly string _suffix;
-    private readonly string _typePrefix;
+    private readonly string _idPrefix;
+    private readonly string _namePrefix;
 
     public StateSource(StateFiles files, GrainType type, string stateName)
     {
         Files = files;
         Type = type;
         StateName = stateName;
-        _typePrefix = DoozerPath.Escape($"{type}/");
+        _idPrefix = $"{type}/";
+        _namePrefix = DoozerPath.Escape(_idPrefix);
 
         // A shortened name keeps only the beginning of its ID, so the pattern can cover other types too.
         var plain = files.Of(GrainId.Create(type, "a"), stateName);
@@ -43,17 +45,12 @@ internal sealed class StateSource
     public static bool IsShortened(string name) => name.Contains(DoozerPath.HashMarker, StringComparison.Ordinal);
 
     /// <summary>Determines whether a name can be that of a grain of the class.</summary>
-    public bool MayInclude(string name) => IsShortened(name) || name.StartsWith(_typePrefix, StringComparison.Ordinal);
+    public bool MayInclude(string name) => IsShortened(name) || name.StartsWith(_namePrefix, StringComparison.Ordinal);
 
-    /// <summary>Returns the grain with an ID if its state really has a path, because an operator can write any file.</summary>
-    public GrainId? Identify(string path, string? id)
-    {
-        if (!GrainId.TryParse(id, out var grain) || Files.Of(grain, StateName) != path)
-        {
-            return null;
-        }
+    /// <summary>Determines whether a grain's state really has a path, because an operator can write any file.</summary>
+    public bool IsStateOf(string path, string id) => OrleansFiles.StateFile(Files.Root, id, StateName) == path;
 
-        // The rows share the bytes of the type.
-        return grain.Type == Type ? GrainId.Create(Type, grain.Key) : grain;
-    }
+    /// <summary>Returns the grain with an ID, or null if it has another type. Parsing would cut a type that has a slash.</summary>
+    public GrainId? FindGrain(string id) =>
+        id.StartsWith(_idPrefix, StringComparison.Ordinal) ? GrainId.Create(Type, IdSpan.Create(id[_idPrefix.Length..])) : null;
 }

@@ -78,7 +78,7 @@ internal sealed class UniqueKey(string name, ViewFollower view, Func<object?, st
             throw new OrleansException($"{failure}, because {problem}.");
         }
 
-        var fence = StableHash.ComputeHash(value) % Fences;
-        return new($"{view.Source.Files.Root}/{DoozerPath.HashMarker}fence-{fence}", CompareKind.NotNewer, table.Revision);
+        var fence = OrleansFiles.FenceFile(view.Source.Files.Root, StableHash.ComputeHash(value) % Fences);
+        return new(fence, CompareKind.NotNewer, table.Revision);
     }
 }

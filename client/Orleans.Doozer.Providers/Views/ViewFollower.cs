@@ -54,17 +54,18 @@ internal sealed class ViewFollower(
         return round.Task.WaitAsync(cancellationToken);
     }
 
-    /// <summary>Describes the states that cannot be read, with a remedy. Returns null if there are none.</summary>
-    public string? DescribeUnreadable(ViewTable table)
+    /// <summary>Describes the first states that cannot be read, each with its remedy. Returns null if there are none.</summary>
+    public string? DescribeUnreadable(ViewTable table, int limit = 1)
     {
         if (table.Unreadable.IsEmpty)
         {
             return null;
         }
 
-        var (name, problem) = table.Unreadable.First();
-        var others = table.Unreadable.Count > 1 ? $" and {table.Unreadable.Count - 1} other states" : "";
-        return $"{subject} cannot read the state of grain {OrleansFiles.Unescape(name)}{others}: {source.PathOf(name)}: {problem}";
+        var named = table.Unreadable.Take(limit).Select(
+            state => $"the state of grain {OrleansFiles.Unescape(state.Key)} at {source.PathOf(state.Key)}: {state.Value}");
+        var text = $"{subject} cannot read {string.Join(". Nor can it read ", named)}";
+        return table.Unreadable.Count > limit ? $"{text}. In total, {table.Unreadable.Count} states cannot be read" : text;
     }
 
     // The source has no timer to release, and a step may still use its token.
@@ -126,10 +127,10 @@ internal sealed class ViewFollower(
         }
 
         var cause = IsLoaded
-            ? "the store does not answer, or its states change faster than this silo reads them"
-            : $"it has loaded only {Table.Entries.Count} rows so far";
+            ? "the store has not answered in time; 'doozer status' shows whether it has a quorum"
+            : $"it has loaded only {Table.Entries.Count} rows so far; try again later";
         round.Fail(new DoozerUnavailableException(
-            $"{subject} was not current within {MaxWait.TotalSeconds} s, because {cause}; try again later"));
+            $"{subject} was not current within {MaxWait.TotalSeconds} s, because {cause}"));
     }
 
     /// <summary>The callers that have arrived during one step. They share a timer.</summary>

@@ -8,7 +8,7 @@ namespace Orleans.Doozer;
 /// </summary>
 internal sealed class ViewHealthCheck(SiloViews? silo) : IHealthCheck
 {
-    private const int NamedDuplicates = 5;
+    private const int NamedProblems = 20;
 
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
@@ -36,7 +36,7 @@ internal sealed class ViewHealthCheck(SiloViews? silo) : IHealthCheck
                 + $"{(long)view.Lag.TotalSeconds} s: {exception.Message}");
         }
 
-        var problem = view.DescribeUnreadable(table) ?? (isUnique ? DescribeDuplicates(view, table) : null);
+        var problem = view.DescribeUnreadable(table, NamedProblems) ?? (isUnique ? DescribeDuplicates(view, table) : null);
         return problem is null
             ? HealthCheckResult.Healthy($"{view.Subject} is current, and has {table.Entries.Count} rows")
             : HealthCheckResult.Degraded(problem);
@@ -50,8 +50,8 @@ internal sealed class ViewHealthCheck(SiloViews? silo) : IHealthCheck
             return null;
         }
 
-        var pairs = duplicates.Take(NamedDuplicates).Select(static pair => $"{pair.First.Row} and {pair.Other.Row}");
-        var more = duplicates.Count > NamedDuplicates ? $", and {duplicates.Count - NamedDuplicates} more pairs" : "";
+        var pairs = duplicates.Take(NamedProblems).Select(static pair => $"{pair.First.Row} and {pair.Other.Row}");
+        var more = duplicates.Count > NamedProblems ? $", and {duplicates.Count - NamedProblems} more pairs" : "";
         return $"{view.Subject} has the same value in the grains {string.Join(", ", pairs)}{more}. "
             + "Change or clear one of each pair";
     }

@@ -24,6 +24,9 @@ internal static class OrleansFiles
     private const string AnyHash = "????????-";
     private const string NameRecordSuffix = DoozerPath.HashMarker + "name";
 
+    // Escaping never puts the marker at the start of a name.
+    private const string FencesSuffix = $"/{DoozerPath.HashMarker}unique/fences/";
+
     /// <summary>Gets the value that marks cleared state. No serializer produces it.</summary>
     public static ReadOnlySpan<byte> Tombstone => "(cleared)"u8;
 
@@ -55,6 +58,13 @@ internal static class OrleansFiles
     /// <summary>Determines whether a path comes from <see cref="FindNameRecord"/>.</summary>
     public static bool IsNameRecord(string path) =>
         path.EndsWith(NameRecordSuffix, StringComparison.Ordinal) && DoozerPath.IsAtOrBelow(path, States);
+
+    /// <summary>Returns the path of a unique key's fence. It is deeper than a state, so no glob of states matches it.</summary>
+    public static string FenceFile(string storageDirectory, uint number) => $"{storageDirectory}{FencesSuffix}{number}";
+
+    /// <summary>Determines whether a path comes from <see cref="FenceFile"/>.</summary>
+    public static bool IsFence(string path) =>
+        DoozerPath.IsAtOrBelow(path, States) && path.Contains(FencesSuffix, StringComparison.Ordinal);
 
     /// <summary>Returns the directory of the storage that contains a state, or null for another file.</summary>
     public static string? FindStorage(string path) => FindOwner(path) is null ? null : DoozerPath.Parent(DoozerPath.Parent(path));
@@ -113,8 +123,7 @@ internal static class OrleansFiles
     {
         if (DoozerPath.IsAtOrBelow(path, States))
         {
-            // Escaping never puts the marker at the start of a name.
-            return IsNameRecord(path) || path.Contains("/" + DoozerPath.HashMarker, StringComparison.Ordinal);
+            return IsNameRecord(path) || IsFence(path);
         }
 
         return DoozerPath.IsAtOrBelow(path, Streams) || DoozerPath.IsAtOrBelow(path, Reminders) || IsInMembershipTable(path);

@@ -5,7 +5,7 @@ using Orleans.Doozer.Runtime.Requests;
 namespace Orleans.Doozer.Runtime.Directories;
 
 /// <summary>The changes that a watch finds in a range of the history.</summary>
-/// <param name="TooLate">Whether the range begins before the retained history, or reaches a purged change first.</param>
+/// <param name="TooLate">Whether the range begins before the retained history, or with a purged change.</param>
 /// <param name="Events">The matching changes.</param>
 /// <param name="Next">The revision to continue from.</param>
 internal readonly record struct HistoryRange(bool TooLate, IReadOnlyList<DoozerEvent> Events, Revision Next)
@@ -43,7 +43,8 @@ internal readonly record struct HistoryRange(bool TooLate, IReadOnlyList<DoozerE
                     if (machine.History.IsPurged(path, revision)
                         || machine.History.Read(revision, 1).Events is not [var change])
                     {
-                        return new(events.Count == 0, events, next);
+                        // The progress shows a reader which revision it lacks, so that it can skip exactly that one.
+                        return new(next == from, events, next);
                     }
 
                     events.Add(change);

@@ -138,6 +138,17 @@ public sealed class EncryptTests : EncryptionTest
     }
 
     [Fact]
+    public async Task Encrypt_FenceOfAUniqueKey_LeavesItAlone()
+    {
+        string fence = OrleansFiles.FenceFile("/grain/shop/Default", 7);
+        long written = Store.Set(fence, "");
+
+        CommandResult result = await WithKeysAsync("encrypt", "/grain/**");
+
+        Assert.Equal((0, written), (result.ExitCode, Store.Current.Revision.Value));
+    }
+
+    [Fact]
     public async Task DryRun_SeveralStorages_CountsEachOnStandardError()
     {
         await WithKeysAsync("put", "--encrypt", State, Password);

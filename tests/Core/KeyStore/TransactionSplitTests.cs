@@ -12,7 +12,7 @@ public sealed class TransactionSplitTests
 
     private static readonly string[] Bookkeeping =
     [
-        $"{Grain}/state%~name", "/grain/shop/Default/%~fence-3", "/orleans-stream/shop/events/0/1",
+        $"{Grain}/state%~name", "/grain/shop/Default/%~unique/fences/3", "/orleans-stream/shop/events/0/1",
         "/orleans-stream/shop/events/applied/0/1/ab", "/reminder/shop/0000000a-cart%2F7/due", "/orleans/shop/version", "/ctl/x",
     ];
 

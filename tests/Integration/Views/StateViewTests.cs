@@ -105,9 +105,13 @@ public sealed class StateViewTests : IsolatedStoreTest
         Assert.Contains("namedstate/bad", (await Assert.ThrowsAsync<OrleansException>(() => silo.View().FindAsync("1"))).Message);
         Assert.Contains("namedstate/bad", (await Assert.ThrowsAsync<OrleansException>(() => silo.WriteAsync("new", "3"))).Message);
         await silo.WriteAsync("good", "1", value: 1);
+        await Store.Client.CreateAsync(silo.PathOf("worse"), "{ not JSON");
         var health = await silo.CheckAsync();
+        await Store.Client.Transaction().Delete(silo.PathOf("worse")).CommitAsync();
         Assert.Equal(HealthStatus.Degraded, health.Status);
         Assert.Contains(intact.Path, health.Description);
+        Assert.Contains("namedstate/worse", health.Description);
+        await Assert.ThrowsAsync<OrleansException>(silo.IdsAsync);
         Assert.Contains(("doozer.view.unreadable", 1), Observe());
 
         await Store.Client.SetAsync(intact.Path, intact.Value, Revision.Clobber);

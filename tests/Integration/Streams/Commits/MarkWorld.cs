@@ -111,7 +111,7 @@ internal sealed class MarkWorld(int seed, MarkBug bug)
     {
         if (Pick(_store.Removed) is { } path)
         {
-            string[] names = [path, NextName()];
+            string[] names = [path, path.Replace(".again", "", StringComparison.Ordinal) + ".again", NextName()];
             var name = names[_random.Next(names.Length)];
             Enqueue(name, _store.Queued[path].Batch);
             if (_store.Copied.Contains(path))
@@ -219,7 +219,10 @@ internal sealed class MarkWorld(int seed, MarkBug bug)
 
         if (AppliedMarks.Decide(item, queued, path, marks, Codec) is not { } change)
         {
-            Assert.True(_store.Effects.Exists(each => each.Event == (grain, id, index)), $"{batch} was skipped");
+            // A copied batch can leave the queue between the two reads, and another one can take its name. The reader no longer
+            // waits for that call's answer.
+            var isReplacedCopy = _store.Copied.Contains(batch) && _store.Queued[batch].Batch != id;
+            Assert.True(isReplacedCopy || _store.Effects.Exists(each => each.Event == (grain, id, index)), $"{batch} was skipped");
             Repetitions++;
             yield break;
         }

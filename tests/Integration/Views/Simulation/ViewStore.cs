@@ -73,6 +73,9 @@ internal sealed class ViewStore : IViewStore
                 throw new DoozerTooLateException("compacted");
             }
 
+            var paths = new List<(Revision Revision, string Path)>();
+            _machine.History.ReadPaths(from, 1, paths);
+            Assert.True(Glob.Parse(glob).IsMatch(paths[0].Path), "an unrelated revision takes a request of its own");
             SkippedChanges++;
             return new([], from, IsPurged: _world.Bug != ViewBug.PurgedChangeIsIgnored);
         });

@@ -24,11 +24,11 @@ internal sealed class ViewWorld
     private const string StateName = "state";
 
     private static readonly StateFiles Files = new("shop", "Default");
-    private static readonly StateSource Source = new(Files, GrainType.Create("account"), StateName);
+    private static readonly StateSource Source = new(Files, GrainType.Create("shop/account"), StateName);
     private static readonly ValueCodec Codec = ValueCodec.Create();
     private static readonly GrainId[] Grains =
     [
-        .. Enumerable.Range(0, 8).Select(number => GrainId.Create("account", new string('k', number < 2 ? 300 : 1) + number)),
+        .. Enumerable.Range(0, 8).Select(number => GrainId.Create(Source.Type, new string('k', number < 2 ? 300 : 1) + number)),
     ];
 
     private readonly List<TaskCompletionSource> _steps = [];
@@ -107,13 +107,12 @@ internal sealed class ViewWorld
     private static IEnumerable<(string Name, string Value)> StatesOf(StoreView view) =>
         view.Walk(Source.Glob).Select(file => (Source.NameOf(file.Path), file.Text));
 
+    private static string Deserialize(ReadOnlyMemory<byte> plain) =>
+        Encoding.UTF8.GetString(plain.Span) is not Damaged and var value ? value : throw new FormatException(Damaged);
+
     private UniqueKey StartSilo()
     {
-        var rows = new RowProjector(Source, _store, Codec, static (grain, plain) =>
-        {
-            var value = Encoding.UTF8.GetString(plain.Span);
-            return value == Damaged ? throw new FormatException(Damaged) : (grain, value);
-        });
+        var rows = new RowProjector(Source, _store, Codec, Deserialize, static (grain, state) => (grain, (string)state));
         var view = new ViewFollower("the view", Source, new(Source, _store, rows), _store.Time, step => step());
         return new("value", view, state => (string?)state);
     }
@@ -150,7 +149,7 @@ internal sealed class ViewWorld
         }
         else if (Happens(0.02))
         {
-            _store.Commit(new([], WritesOf(GrainId.Create("accounts", "other"), "0"), []));
+            _store.Commit(new([], WritesOf(GrainId.Create("shop/accounts", "other"), "0"), []));
         }
         else if (Happens(0.002))
         {
@@ -189,6 +188,7 @@ internal sealed class ViewWorld
             .Concat(table.Unreadable.Keys.Select(name => (name, Damaged)));
         Assert.True(table.Revision >= acknowledged && rows.ToHashSet().SetEquals(StatesOf(state)), "a row is stale");
         Assert.All(table.Entries, entry => Assert.Equal(entry, Assert.Single(table.Find(entry.Key!))));
+        Assert.All(table.Entries, entry => Assert.Contains((GrainId)entry.Row, Grains));
         Answers++;
         return table;
     }
