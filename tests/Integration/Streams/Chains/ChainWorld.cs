@@ -29,6 +29,10 @@ internal sealed class ChainWorld
     private const int FaultyTicks = 80;
     private const int MaxTicks = 10_000;
 
+    // A plain handler that lacks room for its second event repeats its first, which looks like progress. Beyond the stated
+    // growth, the operator therefore also adds room after this long.
+    private const int PatientTicks = 2_000;
+
     // A batch fails within 3 s, its cause is recorded within 7 s, and a reader finds a returned batch within 10 s.
     private static readonly TimeSpan StallTime = TimeSpan.FromSeconds(15);
     private static readonly Glob StreamFilesGlob = Glob.Parse($"{Batches.Files.Root}/**");
@@ -268,7 +272,8 @@ internal sealed class ChainWorld
             Maintain(tick);
             Array.ForEach(_readers, reader => reader.Sweep());
             RunSteps(Random.Next(150));
-            if (!_areFaultsOn && Now - _progressAt > StallTime)
+            var hasStopped = !_areFaultsOn && Now - _progressAt > StallTime;
+            if (hasStopped || (_exceedsGrowth && tick % PatientTicks == PatientTicks - 1 && NamesRoom()))
             {
                 ResolveStall();
             }
@@ -435,12 +440,13 @@ internal sealed class ChainWorld
         Assert.True(_exceedsGrowth, "a backlog within the stated growth stalls");
 
         // A store that is completely full cannot take the record.
-        var isExplained = Survey().Exists(stream => stream.Batches.Any(batch => batch.LacksRoom));
-        Assert.True(isExplained || Store.UsedBytes + 1000 > Store.LimitBytes, "no record names room as the cause");
+        Assert.True(NamesRoom() || Store.UsedBytes + 1000 > Store.LimitBytes, "no record names room as the cause");
         Stalls++;
         Store.LimitBytes *= 2;
         _progressAt = Now;
     }
+
+    private bool NamesRoom() => Survey().Exists(stream => stream.Batches.Any(batch => batch.LacksRoom));
 
     private void CheckEnd()
     {
