@@ -68,6 +68,14 @@ require_tools() {
 
 has_tool() { [ -e "$1" ] || command -v "$1" >/dev/null; }
 
+# Debian and Ubuntu have an older Node.js, so a missing one comes from conda-forge.
+require_node() {
+  [[ $(node --version 2>/dev/null) != v26.* ]] || return 0
+  has_tool micromamba || fail "the checks need Node.js 26; install it, or micromamba (https://mamba.readthedocs.io), and run again"
+  micromamba create -y -q -p "$work/node" -c conda-forge nodejs=26 || fail "Node.js 26 could not be installed; see above"
+  PATH=$work/node/bin:$PATH
+}
+
 # build PROGRAM:PACKAGE... builds the solution while it installs these tools, and those of the native build and the second tier.
 build() {
   [ "$(id -u)" = 0 ] || fail "$0 needs root, because its tests create network namespaces and mount disks; run it with sudo"

@@ -4,8 +4,7 @@
 #
 # VERSION and REVISION are optional. Both programs print them with -v.
 
-# The SDK is pinned, because silo/Native/GcWorkaround.targets applies only to a verified runtime.
-FROM mcr.microsoft.com/dotnet/sdk:10.0.401-noble AS build
+FROM mcr.microsoft.com/dotnet/sdk:11.0.100-resolute AS build
 # Both programs are compiled ahead of time, which needs a linker and the zlib headers.
 RUN apt-get update \
     && apt-get install -y --no-install-recommends clang zlib1g-dev \
@@ -23,7 +22,7 @@ RUN rid="linux-$(echo "${TARGETARCH:-$(dpkg --print-architecture)}" | sed s/amd6
     && mkdir /data
 
 # The "extra" variant includes the time zone data that `doozer job --zone` needs.
-FROM mcr.microsoft.com/dotnet/runtime-deps:10.0-noble-chiseled-extra
+FROM mcr.microsoft.com/dotnet/runtime-deps:11.0-resolute-chiseled-extra
 COPY --from=build /out/doozerd /out/doozer /usr/local/bin/
 # The image has no shell to create a directory. A new volume inherits the owner of this one.
 COPY --from=build --chown=1654:1654 /data /data

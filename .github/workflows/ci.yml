@@ -13,6 +13,9 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - uses: ./.github/actions/sdk
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 26
       - run: sudo --preserve-env=PATH,DOTNET_ROOT .ci/run
 
   # The second tier needs Linux, so the other systems run the first.

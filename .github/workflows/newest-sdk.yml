@@ -1,4 +1,4 @@
-# Tries the newest .NET 10 SDK and the newest Orleans 10. No other workflow depends on this one, so a failure blocks nothing.
+# Tries the newest .NET 11 SDK and the newest Orleans 10. No other workflow depends on this one, so a failure blocks nothing.
 name: Newest SDK
 on:
   schedule:
@@ -14,10 +14,8 @@ jobs:
       - uses: actions/checkout@v5
       - uses: ./.github/actions/sdk
         with:
-          version: 10.0.x
+          version: 11.0.x
       - run: dotnet test Orleans.Doozer.sln -c Release
-      - if: ${{ !cancelled() }}
-        run: .ci/gc-workaround/check
   orleans:
     runs-on: ubuntu-24.04
     timeout-minutes: 45

@@ -22,7 +22,7 @@ jobs:
           # The earlier releases are built from the history.
           fetch-depth: 0
       - uses: ./.github/actions/sdk
-      # The Kubernetes drill takes its programs from conda-forge.
+      # Node.js and the programs of the Kubernetes drill come from conda-forge.
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

@@ -47,7 +47,7 @@ internal static class Recovery
 
         foreach (var omitted in Survivors.DescribeOmittedCopies(data, settings))
         {
-            await Console.Error.WriteLineAsync($"doozerd: WARNING: {omitted}");
+            await Console.Error.WriteLineAsync($"doozerd: WARNING: {omitted}", CancellationToken.None);
         }
 
         var survivors = Survivors.Read(data, journal, settings);
@@ -74,7 +74,8 @@ internal static class Recovery
         // A rollback must not start a node from a damaged journal, so that gets another name.
         var prefix = isDamaged ? "damaged" : "before-recovery";
         var file = string.Create(CultureInfo.InvariantCulture, $"{prefix}-{DateTime.UtcNow:yyyyMMdd-HHmmss}.db");
-        await Console.Error.WriteAsync(RecoveryPlan.Describe(settings, survivors, others, Path.Combine(directory, file)));
+        await Console.Error.WriteAsync(RecoveryPlan.Describe(settings, survivors, others, Path.Combine(directory, file)),
+            CancellationToken.None);
         await RequireYesAsync(data.Node, settings.Yes, input, cancellationToken);
         var successor = new SuccessorCluster(settings, new(cluster.Text, register, file, isDamaged), loggers);
         var created = await successor.CreateAsync(

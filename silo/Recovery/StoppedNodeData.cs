@@ -81,17 +81,18 @@ internal static class StoppedNodeData
         if (journal.Damage is not null)
         {
             await Console.Error.WriteLineAsync($"doozerd: warning: the journal is damaged; printing the files as of revision "
-                + $"{chosen.View.Revision}. Any later writes are missing, even acknowledged ones");
+                + $"{chosen.View.Revision}. Any later writes are missing, even acknowledged ones", CancellationToken.None);
         }
 
         foreach (var clause in chosen.Damage)
         {
-            await Console.Error.WriteLineAsync($"doozerd: warning: store {name}: {clause}");
+            await Console.Error.WriteLineAsync($"doozerd: warning: store {name}: {clause}", CancellationToken.None);
         }
 
         if (store is null && stores.Count > 1)
         {
-            await Console.Error.WriteLineAsync($"doozerd: warning: printing only the store '{chosen.Name}': {choice}");
+            await Console.Error.WriteLineAsync($"doozerd: warning: printing only the store '{chosen.Name}': {choice}",
+                CancellationToken.None);
         }
 
         await OfflineDump.PrintAsync(

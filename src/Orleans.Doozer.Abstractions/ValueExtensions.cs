@@ -71,7 +71,7 @@ public static class ValueExtensions
     }
 
     private static JsonTypeInfo<T> TypeOf<T>() => JsonSerializer.IsReflectionEnabledByDefault
-        ? (JsonTypeInfo<T>)JsonSerializerOptions.Web.GetTypeInfo(typeof(T))
+        ? JsonSerializerOptions.Web.GetTypeInfo<T>()
         : SimpleValues.Default.GetTypeInfo(typeof(T)) as JsonTypeInfo<T> ?? throw new NotSupportedException(
             $"Reflection on the type {typeof(T).Name} is unavailable because of PublishAot or trimming. {TypeInfoRemedy} "
                 + "For 'dotnet run file.cs' the line '#:property PublishAot=false' helps too.");

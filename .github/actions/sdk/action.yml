@@ -1,9 +1,9 @@
 name: Install the .NET SDK
-description: Installs one SDK. The default is the verified one; .github/WORKAROUNDS.md explains how to verify another.
+description: Installs one SDK. The default is the one that the images use.
 inputs:
   version:
     description: The version of the SDK.
-    default: 10.0.401
+    default: 11.0.100
 runs:
   using: composite
   steps:

@@ -7,7 +7,7 @@ internal static class BuildOutput
 
     public static string Shop => Locate("client/Samples/Shop", "shop");
 
-    // Every project builds into the same relative folder, such as bin/Release/net10.0.
+    // Every project builds into the same relative folder, such as bin/Release/net11.0.
     private static string Locate(string project, string program)
     {
         var demo = Path.GetFullPath("../../..", AppContext.BaseDirectory);

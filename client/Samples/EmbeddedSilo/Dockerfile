@@ -2,14 +2,14 @@
 #
 #   docker build -f client/Samples/EmbeddedSilo/Dockerfile -t orders:local .
 
-FROM mcr.microsoft.com/dotnet/sdk:10.0.401-noble AS build
+FROM mcr.microsoft.com/dotnet/sdk:11.0.100-resolute AS build
 WORKDIR /source
 COPY . .
 # ReadyToRun shortens the start, during which a restarted storage silo does not vote.
 RUN dotnet publish client/Samples/EmbeddedSilo -c Release --use-current-runtime -p:PublishReadyToRun=true -o /out \
     && mkdir /data
 
-FROM mcr.microsoft.com/dotnet/aspnet:10.0-noble-chiseled-extra
+FROM mcr.microsoft.com/dotnet/aspnet:11.0-resolute-chiseled-extra
 WORKDIR /app
 COPY --from=build /out .
 # The image has no shell to create a directory. A new volume inherits the owner of this one.

@@ -79,7 +79,7 @@ internal static class AuthorName
                 break;
             }
 
-            clean.Append(shown.ToString());
+            clean.Append(shown);
         }
 
         var text = clean.ToString().TrimEnd();

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
@@ -57,6 +58,7 @@ internal sealed class VoteReporter(NodeId self, FlowControl flow)
     /// <param name="voters">The voters of the batch's slot.</param>
     /// <param name="isQueueEmpty">Whether the batch took the last waiting command.</param>
     /// <param name="reportsToWatches">Whether the followers with watches get a report.</param>
+    [SuppressMessage("Maintainability", "CA1517", Justification = "The analyzer misses the assignment through a ref variable.")]
     public void OnProposed(Span<Outgoing> accepts, VotingConfiguration voters, bool isQueueEmpty, bool reportsToWatches)
     {
         foreach (ref var outgoing in accepts)

@@ -17,7 +17,8 @@ internal static class CopyCommand
         if (words is not ["in" or "out", "rehearse" or "finish", .. ([] or ["overwrite"])]
             || string.IsNullOrEmpty(application.Configuration["DOOZER_URI"]))
         {
-            await options.Progress.WriteLineAsync("Usage: copy in|out rehearse|finish [overwrite], with DOOZER_URI set");
+            await options.Progress.WriteLineAsync("Usage: copy in|out rehearse|finish [overwrite], with DOOZER_URI set",
+                CancellationToken.None);
             return InvalidUsage;
         }
 
@@ -42,7 +43,8 @@ internal static class CopyCommand
         }
 
         // Reports quote the keys of stored records.
-        Task PrintAsync(string text) => options.Output.WriteLineAsync(TerminalText.EscapeFor(options.Output, text));
+        Task PrintAsync(string text) => options.Output.WriteLineAsync(TerminalText.EscapeFor(options.Output, text),
+            CancellationToken.None);
     }
 
     private static string Describe(Exception exception) => exception is OrleansConfigurationException

@@ -47,7 +47,7 @@ internal sealed class ApplicationRound(string? doozerd, Samples samples, Cancell
 
     private async Task MeasureClientsAsync(string client, IEnumerable<string> addresses)
     {
-        var program = Path.Combine(Repository.Root, "tests/Support/ApplicationLoad/bin/Release/net10.0/Orleans.Doozer.ApplicationLoad");
+        var program = Path.Combine(Repository.Root, "tests/Support/ApplicationLoad/bin/Release/net11.0/Orleans.Doozer.ApplicationLoad");
         Record(client, await new LoadProgram(program, client, string.Join(',', addresses)).RunAsync(cancellationToken));
     }
 

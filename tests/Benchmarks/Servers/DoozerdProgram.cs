@@ -12,7 +12,7 @@ internal static class DoozerdProgram
             return File.Exists(path) ? Path.GetFullPath(path) : throw new UsageException($"there is no doozerd at '{path}'");
         }
 
-        var built = Path.Combine(Repository.Root, "silo", "bin", "Release", "net10.0", "doozerd");
+        var built = Path.Combine(Repository.Root, "silo", "bin", "Release", "net11.0", "doozerd");
         return File.Exists(built)
             ? built
             : throw new UsageException($"there is no {built}: run 'dotnet build -c Release silo', or give --doozerd PATH");

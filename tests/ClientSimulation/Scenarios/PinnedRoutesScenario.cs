@@ -84,7 +84,8 @@ internal sealed class PinnedRoutesScenario(World world) : Scenario
             _ => client.RevisionAsync(),
         }).ToArray();
         var started = world.Now;
-        await Task.WhenAny(Task.WhenAll(calls), Task.Delay(FailoverLimit, _machine));
+        await Task.WhenAll(calls).WaitAsync(FailoverLimit, _machine)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         world.Count("ms of failover", (long)(world.Now - started).TotalMilliseconds);
         var waiting = calls.Count(call => !call.IsCompletedSuccessfully);
         if (waiting > 0)

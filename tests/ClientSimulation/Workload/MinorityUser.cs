@@ -108,7 +108,8 @@ internal sealed class MinorityUser(World world, Machine machine, AvailabilityChe
         while (!_end.IsCompleted)
         {
             calls.Add(call());
-            await Task.WhenAny(_end, Task.Delay(world.Seconds(0, longestPause), machine));
+            await _end.WaitAsync(world.Seconds(0, longestPause), machine)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         }
 
         await Task.WhenAll(calls);

@@ -13,21 +13,22 @@ public sealed class KeyApplicationNameTests
     [InlineData(null, "cookies", "cookies")]
     [InlineData("cookies", "cookies", "cookies")]
     [InlineData("cookies", "web", "web")]
-    public void ApplicationName_WithoutAConflict_IsTheLastOne(string? before, string? after, string name)
+    public async Task ApplicationName_WithoutAConflict_IsTheLastOne(string? before, string? after, string name)
     {
         using var services = Build(before, after);
 
-        services.GetRequiredService<IStartupValidator>().Validate();
+        await services.GetRequiredService<IAsyncStartupValidator>().ValidateAsync();
 
         Assert.Equal(name, services.GetRequiredService<IOptions<DataProtectionOptions>>().Value.ApplicationDiscriminator);
     }
 
     [Fact]
-    public void Start_AnotherNameWasSetEarlier_FailsWithBothRemedies()
+    public async Task Start_AnotherNameWasSetEarlier_FailsWithBothRemedies()
     {
         using var services = Build(before: "cookies", after: null);
 
-        var error = Assert.Throws<InvalidOperationException>(services.GetRequiredService<IStartupValidator>().Validate);
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(
+            () => services.GetRequiredService<IAsyncStartupValidator>().ValidateAsync());
 
         Assert.Matches("'cookies', move .* 'web', delete", error.Message);
     }

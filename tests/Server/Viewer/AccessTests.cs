@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -392,7 +391,7 @@ public sealed class AccessTests(OneNode one)
     {
         var text = await response.Content.ReadAsStringAsync();
         Assert.True(response.StatusCode == status, $"{response.RequestMessage!.RequestUri}: {response.StatusCode} {text}");
-        var body = JsonDocument.Parse(text).RootElement;
+        var body = JsonElement.Parse(text);
         Assert.Equal(code, body.GetProperty("error").GetProperty("code").GetString());
         return body;
     }

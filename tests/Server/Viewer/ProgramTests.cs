@@ -234,6 +234,6 @@ public sealed class ProgramTests(OneNode one)
         using var response = await site.SendTextAsync(method, address, value, who);
         var text = await response.Content.ReadAsStringAsync();
         Assert.True(response.IsSuccessStatusCode, $"{method} {address}: {response.StatusCode} {text}");
-        return JsonDocument.Parse(text).RootElement;
+        return JsonElement.Parse(text);
     }
 }

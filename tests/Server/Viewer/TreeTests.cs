@@ -122,7 +122,7 @@ public sealed class TreeTests(OneNode one)
         using var response = await site.GetAsync($"/api/file?path={path}");
         var json = await response.Content.ReadAsStringAsync();
         Assert.DoesNotContain("<", json, StringComparison.Ordinal);
-        Assert.Equal(Text, JsonDocument.Parse(json).RootElement.GetProperty("value").GetString());
+        Assert.Equal(Text, JsonElement.Parse(json).GetProperty("value").GetString());
         Assert.Equal(new MediaTypeHeaderValue("application/json", "utf-8"), response.Content.Headers.ContentType);
         Assert.Equal("no-store", response.Headers.CacheControl!.ToString());
     }

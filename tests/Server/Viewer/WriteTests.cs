@@ -144,7 +144,7 @@ public sealed class WriteTests(OneNode one)
         using var response = await site.SendAsync(HttpMethod.Put, $"/api/file?path={path}", new { revision, encoding = "text", value });
         var text = await response.Content.ReadAsStringAsync();
         Assert.True(response.IsSuccessStatusCode, text);
-        return JsonDocument.Parse(text).RootElement.GetProperty("revision").GetInt64();
+        return JsonElement.Parse(text).GetProperty("revision").GetInt64();
     }
 
     private static async Task<JsonElement> ConflictAsync(Site site, HttpMethod method, string path, long revision)

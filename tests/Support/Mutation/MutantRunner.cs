@@ -66,7 +66,7 @@ internal sealed class MutantRunner(List<XunitCase> tests, RunHistory history, Mu
         // A new process compiles for seconds before its first cluster runs, which is no hang.
         while (!running.IsCompleted && clock.Elapsed < limit + JitInfo.GetCompilationTime() - compiledBefore)
         {
-            await Task.WhenAny(running, Task.Delay(PollInterval));
+            await ((Task)running).WaitAsync(PollInterval).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         var run = new TestRun(test, mutant, Outcome.Hung, clock.Elapsed, $"The test did not complete within {limit}.");

@@ -8,6 +8,8 @@ namespace Orleans.Doozer.SystemTests;
 [Trait(Tier.Name, Tier.Scheduled)]
 public sealed class OrchestratorTests(PackageFolder folder) : IClassFixture<PackageFolder>
 {
+    private string SdkVersion => folder.VersionOf("Aspire.Hosting.Dotnet");
+
     [Theory]
     [InlineData("exited with 3", "1")]
     [InlineData("exited with 0: 12", "1", "data-of-one")]
@@ -71,22 +73,21 @@ public sealed class OrchestratorTests(PackageFolder folder) : IClassFixture<Pack
             """;
         folder.WriteProject("Shop", [folder.ReferenceTo("Orleans.Doozer.Client")], Shop, "Microsoft.NET.Sdk.Web");
 
-        string[] items = [folder.ReferenceTo("Orleans.Doozer.Aspire.Hosting"), """<ProjectReference Include="../Shop/Shop.csproj" />"""];
+        string[] items = [folder.ReferenceTo("Orleans.Doozer.Aspire.Hosting"), folder.ReferenceTo("Aspire.Hosting.Dotnet")];
         var code = Manual.Blocks(Manual.Read("docs/guides/aspire.md"), "csharp").First();
-        folder.WriteProject("guide", items, code, $"Aspire.AppHost.Sdk/{folder.VersionOf("Aspire.Hosting")}");
+        folder.WriteProject("guide", items, code, $"Aspire.AppHost.Sdk/{SdkVersion}");
         return folder.BuildAsync("guide");
     }
 
     private async Task<string> BuildAsync()
     {
-        var aspire = folder.VersionOf("Aspire.Hosting");
         string[] packages =
         [
             folder.ReferenceTo("Orleans.Doozer.Aspire.Hosting"),
-            $"""<PackageReference Include="Aspire.Hosting.Testing" Version="{aspire}" />""",
+            $"""<PackageReference Include="Aspire.Hosting.Testing" Version="{SdkVersion}" />""",
         ];
         var code = await File.ReadAllTextAsync(Path.Combine(Programs.Root, "tests/System/Aspire/AppHost/Program.cs"));
-        folder.WriteProject("apphost", packages, code, $"Aspire.AppHost.Sdk/{aspire}");
+        folder.WriteProject("apphost", packages, code, $"Aspire.AppHost.Sdk/{SdkVersion}");
         return await folder.BuildAsync("apphost");
     }
 }

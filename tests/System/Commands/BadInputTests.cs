@@ -35,7 +35,7 @@ public sealed class BadInputTests(SharedNode shared) : IDisposable
         Assert.Contains("no-such-host.invalid:23046: ", line, StringComparison.Ordinal);
 
         using var page = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{web}") };
-        var session = JsonDocument.Parse(await page.GetStringAsync("/api/session")).RootElement;
+        var session = JsonElement.Parse(await page.GetStringAsync("/api/session"));
         Assert.Equal("starting", session.GetProperty("state").GetString());
         Assert.Contains($"127.0.0.1:{ports[0]}", session.GetProperty("reason").GetString(), StringComparison.Ordinal);
         Assert.Equal(

@@ -76,7 +76,7 @@ public sealed class ComposeTests
         Assert.Contains("dotnet publish client/Doozer.Cli ", build, StringComparison.Ordinal);
 
         // The tag as dotnet/dotnet-docker lists it. Only the "extra" variant has time zone data.
-        Assert.EndsWith("/dotnet/runtime-deps:10.0-noble-chiseled-extra", image.One("FROM"), StringComparison.Ordinal);
+        Assert.EndsWith("/dotnet/runtime-deps:11.0-resolute-chiseled-extra", image.One("FROM"), StringComparison.Ordinal);
 
         // A default would override the architecture that BuildKit passes.
         Assert.Contains(("ARG", "TARGETARCH"), image.Stages[0]);

@@ -46,7 +46,7 @@ internal sealed class DrillCommand
         }
         catch (DrillFailure failure)
         {
-            await Console.Error.WriteLineAsync(failure.Message);
+            await Console.Error.WriteLineAsync(failure.Message, CancellationToken.None);
             return 1;
         }
     }

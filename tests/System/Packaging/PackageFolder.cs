@@ -76,13 +76,13 @@ public sealed class PackageFolder : IAsyncLifetime
                   <metadata>
                     <id>{id}</id>
                     <version>{OlderVersion}</version>
-                    <dependencies><group targetFramework="net10.0">{string.Concat(lines)}</group></dependencies>
+                    <dependencies><group targetFramework="net11.0">{string.Concat(lines)}</group></dependencies>
                   </metadata>
                 </package>
                 """);
         }
 
-        using var content = package.CreateEntry($"lib/net10.0/{id}.dll").Open();
+        using var content = package.CreateEntry($"lib/net11.0/{id}.dll").Open();
         assembly.CopyTo(content);
     }
 
@@ -100,7 +100,7 @@ public sealed class PackageFolder : IAsyncLifetime
         File.WriteAllText(Path.Combine(directory, $"{name}.{language}proj"), $"""
             <Project Sdk="{sdk}">
               <PropertyGroup>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <OutputType>{(code is null ? "Library" : "Exe")}</OutputType>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <NuGetAudit>false</NuGetAudit>
@@ -115,7 +115,7 @@ public sealed class PackageFolder : IAsyncLifetime
     internal async Task<(ProgramResult Build, string Program)> TryBuildAsync(string name, params string[] options)
     {
         var build = await TryDotnetAsync(["build", name, "-c", "Release", .. options]);
-        return (build, Path.Combine(_root, name, "bin/Release/net10.0", name));
+        return (build, Path.Combine(_root, name, "bin/Release/net11.0", name));
     }
 
     /// <summary>Builds a project of this folder, and requires the build to succeed.</summary>

@@ -31,7 +31,7 @@ public sealed class PackageVersionTests(SharedNode shared, PackageFolder folder)
             var id = nuspec.Descendants(xmlns + "id").Single().Value;
 
             Assert.Equal(folder.Version, nuspec.Descendants(xmlns + "version").Single().Value);
-            Assert.Contains($"buildTransitive/net10.0/{id}.targets", package.Entries.Select(entry => entry.FullName));
+            Assert.Contains($"buildTransitive/net11.0/{id}.targets", package.Entries.Select(entry => entry.FullName));
             ranges.AddRange(
                 from dependency in nuspec.Descendants(xmlns + "dependency")
                 where dependency.Attribute("id")!.Value.StartsWith("Orleans.Doozer.", StringComparison.Ordinal)

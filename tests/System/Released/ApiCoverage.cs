@@ -49,7 +49,7 @@ internal static class ApiCoverage
         {
             var name = $"Orleans.Doozer.{Path.GetFileName(pages)}";
             string[] projects = [Path.Combine(Programs.Root, "src", name), Path.Combine(Programs.Root, "client", name)];
-            yield return Path.Combine(projects.Single(Directory.Exists), "bin", Programs.Configuration, "net10.0", $"{name}.dll");
+            yield return Path.Combine(projects.Single(Directory.Exists), "bin", Programs.Configuration, "net11.0", $"{name}.dll");
         }
     }
 

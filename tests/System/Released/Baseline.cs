@@ -45,7 +45,7 @@ internal static class Baseline
     /// <summary>Returns the assemblies of the packages that applications compile against.</summary>
     /// <param name="root">A built copy of the repository.</param>
     public static IEnumerable<string> Assemblies(string root) =>
-        Projects.Select(project => Path.Combine(root, project, "obj", Programs.Configuration, "net10.0/ref", $"{Path.GetFileName(project)}.dll"));
+        Projects.Select(project => Path.Combine(root, project, "obj", Programs.Configuration, "net11.0/ref", $"{Path.GetFileName(project)}.dll"));
 
     /// <summary>Replaces the API baseline and the sample application with those of a release.</summary>
     /// <param name="root">A built copy of the release, with its sample.</param>
@@ -60,12 +60,12 @@ internal static class Baseline
             using var package = Create(ApiPathOf($"packages/{name}.nupkg"));
             Add(package, $"{name}.nuspec", Encoding.UTF8.GetBytes(
                 $"<package><metadata><id>{name}</id><version>0.1.0</version><authors>us</authors><description>To compare with.</description></metadata></package>"));
-            Add(package, $"lib/net10.0/{name}.dll", PublicTypes.Strip(file));
+            Add(package, $"lib/net11.0/{name}.dll", PublicTypes.Strip(file));
         }
 
         using (var application = Create(PathOf(commit, Application)))
         {
-            var sample = Path.Combine(root, "client/Samples/Shop/bin", Programs.Configuration, "net10.0");
+            var sample = Path.Combine(root, "client/Samples/Shop/bin", Programs.Configuration, "net11.0");
             var libraries = Directory.GetFiles(sample, "Orleans.Doozer.*.dll").Order(StringComparer.Ordinal);
             foreach (var file in libraries.Prepend(Path.Combine(sample, "shop.dll")))
             {

@@ -6,7 +6,7 @@
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Orleans.Doozer.Embedded.EmbeddedNode.ReadStateEncoding(Orleans.Hosting.ISiloBuilder,System.String)</Target>
     <Left>lib/net10.0/Orleans.Doozer.Server.dll</Left>
-    <Right>lib/net10.0/Orleans.Doozer.Server.dll</Right>
+    <Right>lib/net11.0/Orleans.Doozer.Server.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <!-- The property is nullable, so that only false turns encryption off. The step is "To stop encrypting". -->
@@ -14,7 +14,7 @@
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Orleans.Hosting.DoozerGrainStorageOptions.get_Encrypt</Target>
     <Left>lib/net10.0/Orleans.Doozer.Providers.dll</Left>
-    <Right>lib/net10.0/Orleans.Doozer.Providers.dll</Right>
+    <Right>lib/net11.0/Orleans.Doozer.Providers.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <!-- The property is nullable, so that only false turns encryption off. The step is "To stop encrypting". -->
@@ -22,7 +22,7 @@
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Orleans.Hosting.DoozerGrainStorageOptions.set_Encrypt(System.Boolean)</Target>
     <Left>lib/net10.0/Orleans.Doozer.Providers.dll</Left>
-    <Right>lib/net10.0/Orleans.Doozer.Providers.dll</Right>
+    <Right>lib/net11.0/Orleans.Doozer.Providers.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
 </Suppressions>

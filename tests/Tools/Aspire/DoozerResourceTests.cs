@@ -42,7 +42,7 @@ public sealed class DoozerResourceTests
         Snippets.AddCluster(_host);
 
         var cluster = Assert.Single(_host.Resources.OfType<DoozerResource>());
-        var annotations = _host.Resources.OfType<ProjectResource>().Single(project => project.Name == name).Annotations;
+        var annotations = _host.Resources.Single(project => project.Name == name).Annotations;
         Assert.Equal(3, cluster.Ports.Count);
         Assert.Contains(annotations.OfType<WaitAnnotation>(), wait => wait.Resource == cluster);
         Assert.Contains(

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using System.Text;
 using static Orleans.Doozer.Benchmarks.Features.Interfaces;
 using static Orleans.Doozer.Benchmarks.Features.Trial;

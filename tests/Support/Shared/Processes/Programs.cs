@@ -132,7 +132,7 @@ internal static class Programs
     public static string Root { get; } = FindRoot();
 
     private static string Find(string project, string name) =>
-        Path.Combine(FindRoot(), project, "bin", Configuration, "net10.0", name);
+        Path.Combine(FindRoot(), project, "bin", Configuration, "net11.0", name);
 
     private static string FindRoot()
     {
