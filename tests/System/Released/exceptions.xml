@@ -5,7 +5,7 @@
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Orleans.Doozer.Embedded.EmbeddedNode.ReadStateEncoding(Orleans.Hosting.ISiloBuilder,System.String)</Target>
-    <Left>lib/net10.0/Orleans.Doozer.Server.dll</Left>
+    <Left>lib/net11.0/Orleans.Doozer.Server.dll</Left>
     <Right>lib/net11.0/Orleans.Doozer.Server.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
@@ -13,7 +13,7 @@
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Orleans.Hosting.DoozerGrainStorageOptions.get_Encrypt</Target>
-    <Left>lib/net10.0/Orleans.Doozer.Providers.dll</Left>
+    <Left>lib/net11.0/Orleans.Doozer.Providers.dll</Left>
     <Right>lib/net11.0/Orleans.Doozer.Providers.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
@@ -21,7 +21,7 @@
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Orleans.Hosting.DoozerGrainStorageOptions.set_Encrypt(System.Boolean)</Target>
-    <Left>lib/net10.0/Orleans.Doozer.Providers.dll</Left>
+    <Left>lib/net11.0/Orleans.Doozer.Providers.dll</Left>
     <Right>lib/net11.0/Orleans.Doozer.Providers.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
