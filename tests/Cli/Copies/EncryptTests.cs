@@ -142,10 +142,12 @@ public sealed class EncryptTests : EncryptionTest
     {
         string fence = OrleansFiles.FenceFile("/grain/shop/Default", 7);
         long written = Store.Set(fence, "");
+        Store.Set(State, "plain");
 
         CommandResult result = await WithKeysAsync("encrypt", "/grain/**");
 
-        Assert.Equal((0, written), (result.ExitCode, Store.Current.Revision.Value));
+        Assert.Equal("encrypted 1 of 1 files\n", result.Output);
+        Assert.Equal(written, Store.Current.GetEntry(fence)!.Revision.Value);
     }
 
     [Fact]

@@ -10,7 +10,10 @@ namespace Orleans.Doozer.AspireTests;
 public sealed class DoozerResourceTests
 {
     private const string Secret = "0123456789abcdefghijklmnopqrstuv";
-    private readonly IDistributedApplicationBuilder _host = DistributedApplication.CreateBuilder();
+
+    // The guide's project is in a folder beside the AppHost's.
+    private readonly IDistributedApplicationBuilder _host = DistributedApplication.CreateBuilder(
+        new DistributedApplicationOptions { ProjectDirectory = Path.Combine(Programs.Root, "client", "Samples", "Demo") });
 
     [Fact]
     public async Task Cluster_WithReplicas_GivesEachNodeTheSameList()
