@@ -153,17 +153,15 @@ internal sealed class SiloRun(
         }
 
         onServing(register);
+        Exception? failure;
         using (lifetime.ApplicationStopping.Register(() => OnStopping(app.Services, fatal, fault)))
         {
-            await app.WaitForShutdownAsync(CancellationToken.None);
+            failure = await HostShutdown.WaitAsync(app);
         }
 
-        // The host stops when a background service fails, and reports that only in a log category that is silenced here.
-        var failure = stop.IsCancellationRequested ? null : app.Services.GetServices<IHostedService>().OfType<BackgroundService>()
-            .Select(service => service.ExecuteTask?.Exception).FirstOrDefault(found => found is not null);
-        return NodeExit.After(
-            fault.Reason ?? (failure is null ? null : new InvalidOperationException($"a background service failed: {failure}")),
-            restarts: fatal.IsDeclaredDead && !stop.IsCancellationRequested);
+        return stop.IsCancellationRequested
+            ? NodeExit.After(fault.Reason)
+            : NodeExit.After(fault.Reason ?? failure, restarts: fatal.IsDeclaredDead);
     }
 
     private static Task CleanUpAsync(IHost app)

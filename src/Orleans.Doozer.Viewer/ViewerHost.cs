@@ -79,8 +79,8 @@ internal sealed class ViewerHost : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await _app.StopAsync();
-        await _app.DisposeAsync();
+        await using var app = _app;
+        await app.StopAsync();
     }
 
     /// <summary>Builds the application. <paramref name="listen"/> adds the listener.</summary>
