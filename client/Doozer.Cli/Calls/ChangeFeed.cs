@@ -24,7 +24,7 @@ internal sealed class ChangeFeed(Session session, string glob, long next)
     {
         while (true)
         {
-            if (await PollAsync(QuorumCheck.Interval, limit, cancellationToken) is [_, ..] changes)
+            if (await PollAsync(QuorumCheck.Interval, limit, cancellationToken) is { Events: [_, ..] changes })
             {
                 session.Quorum.Reset();
                 return changes;
@@ -52,9 +52,20 @@ internal sealed class ChangeFeed(Session session, string glob, long next)
                 return [];
             }
 
-            return await session.Quorum.HasQuorumAsync(deadline.Token)
-                ? await PollAsync(TimeSpan.Zero, limit, deadline.Token)
-                : throw QuorumCheck.CreateError();
+            if (!await session.Quorum.HasQuorumAsync(deadline.Token))
+            {
+                throw QuorumCheck.CreateError();
+            }
+
+            // An empty page can end before the node's revision, at a purged change or after a long scan.
+            WatchReply page;
+            do
+            {
+                page = await PollAsync(TimeSpan.Zero, limit, deadline.Token);
+            }
+            while (page.Events is [] && page.Next <= page.Status.Revision);
+
+            return page.Events;
         }
         catch (OperationCanceledException)
         {
@@ -62,10 +73,10 @@ internal sealed class ChangeFeed(Session session, string glob, long next)
         }
     }
 
-    private async Task<DoozerEvent[]> PollAsync(TimeSpan wait, int limit, CancellationToken cancellationToken)
+    private async Task<WatchReply> PollAsync(TimeSpan wait, int limit, CancellationToken cancellationToken)
     {
         WatchReply page = await session.Channel.Wait(new(glob, new(next), wait, limit), cancellationToken);
         next = page.Next.Value;
-        return page.Events;
+        return page;
     }
 }

@@ -136,6 +136,31 @@ public sealed class PartitionedWaitTests
         Assert.Equal((0, "/x 6 del 0\n\n"), (result.ExitCode, result.Output));
     }
 
+    [Theory]
+    [InlineData("wait")]
+    [InlineData("watch")]
+    public async Task Timeout_EmptyPageEndsBeforeTheNodesRevision_ReadsTheRest(string verb)
+    {
+        bool hasCaughtUp = false;
+        var change = new FileChange { File = new() { Path = "/x", Rev = 6 }, Kind = (int)DoozerEventKind.Delete };
+        var pages = new Queue<FollowAnswer>([new() { Next = 6, Revision = 6 }, new() { Next = 7, Revision = 6, Changes = { change } }]);
+        await using var peer = new ScriptedPeer(connection => connection.AnswerAllAsync(request =>
+        {
+            hasCaughtUp |= request.Verb == DoozerVerb.Read;
+            if (request.Verb != DoozerVerb.Follow)
+            {
+                return new();
+            }
+
+            return hasCaughtUp ? new() { Value = pages.Dequeue().ToByteString() } : PollInVain();
+        }))
+        { IsOld = false };
+
+        CommandResult result = await _run.RunAsync(["-a", peer.Uri, "-r", "5", "-t", "1s", verb, "/*"], []);
+
+        Assert.Equal((0, "/x 6 del 0\n\n"), (result.ExitCode, result.Output));
+    }
+
     private static Response Unavailable() => new() { ErrCode = ServerError.Other, Reason = (int)DoozerErrorCode.Unavailable };
 
     private Response PollInVain()
