@@ -17,8 +17,7 @@ internal static class CopyCommand
         if (words is not ["in" or "out", "rehearse" or "finish", .. ([] or ["overwrite"])]
             || string.IsNullOrEmpty(application.Configuration["DOOZER_URI"]))
         {
-            await options.Progress.WriteLineAsync("Usage: copy in|out rehearse|finish [overwrite], with DOOZER_URI set",
-                CancellationToken.None);
+            await PrintAsync(options.Progress, "Usage: copy in|out rehearse|finish [overwrite], with DOOZER_URI set");
             return InvalidUsage;
         }
 
@@ -30,22 +29,21 @@ internal static class CopyCommand
             var copy = await plan.CreateAsync(
                 movesIn: words[0] == "in", overwrite: words is [.., "overwrite"], cancellationToken);
             var report = await (isLast ? copy.FinishAsync(cancellationToken) : copy.RehearseAsync(cancellationToken));
-            await PrintAsync(string.Join(Environment.NewLine, [.. plan.DescribeSkipped(), report.ToString()]));
+            await PrintAsync(options.Output, string.Join(Environment.NewLine, [.. plan.DescribeSkipped(), report.ToString()]));
             return report.Succeeded ? Succeeded : Failed;
         }
         catch (Exception exception) when (exception is not OutOfMemoryException && !cancellationToken.IsCancellationRequested)
         {
             // The application's own callbacks run here, and can throw anything.
             var pass = isLast ? "last pass" : "rehearsal";
-            await PrintAsync(Describe(exception));
-            await PrintAsync($"The {pass} FAILED. The source is unchanged.");
+            await PrintAsync(options.Output, Describe(exception));
+            await PrintAsync(options.Output, $"The {pass} FAILED. The source is unchanged.");
             return Failed;
         }
-
-        // Reports quote the keys of stored records.
-        Task PrintAsync(string text) => options.Output.WriteLineAsync(TerminalText.EscapeFor(options.Output, text),
-            CancellationToken.None);
     }
+
+    // Reports quote the keys of stored records. The overload with a token would bypass a writer's own WriteLine(string).
+    private static Task PrintAsync(TextWriter writer, string text) => writer.WriteLineAsync(TerminalText.EscapeFor(writer, text));
 
     private static string Describe(Exception exception) => exception is OrleansConfigurationException
         ? $"Problem ({CopyProblemKind.Configuration}): {exception.Message}"

@@ -24,7 +24,7 @@ internal sealed class MovingShop(Deployment old, string uri)
 
     public async Task<string> CopyAsync(string command, params string[] texts)
     {
-        using var output = new StringWriter();
+        using var output = new LineWriter();
         var pass = CreateBuilder().MoveToDoozerAsync(["copy", .. command.Split(' ')], move =>
         {
             SetOptions(move);
