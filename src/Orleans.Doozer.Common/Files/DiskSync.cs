@@ -4,8 +4,8 @@ using Microsoft.Win32.SafeHandles;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Calls <c>fsync</c> and checks its result. On Unix, .NET's own calls return normally after a failure, although network and
-/// thin-provisioned volumes may report a lack of space only there. A file system that does not support the call is no failure.
+/// Calls <c>fsync</c> and checks its result. On Unix, .NET's own calls return normally after <c>EROFS</c>, which ext4
+/// reports after an error has aborted its journal. A file system that does not support the call is no failure.
 /// </summary>
 internal static class DiskSync
 {
@@ -93,7 +93,6 @@ internal static class DiskSync
         return 0;
     }
 
-    // EROFS is a failure, because ext4 reports it after an error has aborted its journal.
     private static bool IsUnsupported(int error)
     {
         if (OperatingSystem.IsMacOS())
