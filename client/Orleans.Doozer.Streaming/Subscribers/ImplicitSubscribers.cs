@@ -66,23 +66,29 @@ internal sealed partial class ImplicitSubscribers(IServiceProvider services, Str
         {
             if (_last is null || !IsUsable(_last, cluster.Version, notBefore))
             {
-                _last = new(cluster.Version, store.Time.GetTimestamp(), StartReading(cluster));
+                _last = StartReading(cluster);
             }
 
             return _last.Result;
         }
     }
 
-    private Task<ImplicitSubscriber[]> StartReading(ClusterManifest cluster) => Task.Run(() => ReadAsync(cluster));
+    // A stream without subscribers causes frequent readings, so they share the examination of all classes of all silos.
+    private Reading StartReading(ClusterManifest cluster)
+    {
+        var running = _last?.Version == cluster.Version
+            ? _last.Running
+            : new(() => [.. ListRunning(cluster)], LazyThreadSafetyMode.PublicationOnly);
+        return new(cluster.Version, running, store.Time.GetTimestamp(), Task.Run(() => ReadAsync(running.Value)));
+    }
 
     private bool IsUsable(Reading reading, MajorMinorVersion version, long? notBefore) =>
         reading.Version == version && reading.Result is { IsFaulted: false, IsCanceled: false }
         && reading.StartedAt >= (notBefore ?? long.MinValue) && store.Time.GetElapsedTime(reading.StartedAt) < MaxAge;
 
-    private async Task<ImplicitSubscriber[]> ReadAsync(ClusterManifest cluster)
+    private async Task<ImplicitSubscriber[]> ReadAsync(ImplicitSubscriber[] running)
     {
         using var scope = UnsampledScope.Start();
-        var running = ListRunning(cluster);
         var recorded = await store.Client.WalkAsync($"{store.Files.Subscribers}/*/*").Select(Parse).ToListAsync()
             .ConfigureAwait(false);
         var departed = _unrecorded.Select(static each => each with { KeyOf = null });
@@ -195,5 +201,6 @@ internal sealed partial class ImplicitSubscribers(IServiceProvider services, Str
     [LoggerMessage(3, LogLevel.Debug, "The record {Path} cannot be decoded. It is rewritten when a silo has its class")]
     private static partial void LogUndecodable(ILogger logger, Exception exception, string path);
 
-    private sealed record Reading(MajorMinorVersion Version, long StartedAt, Task<ImplicitSubscriber[]> Result);
+    private sealed record Reading(
+        MajorMinorVersion Version, Lazy<ImplicitSubscriber[]> Running, long StartedAt, Task<ImplicitSubscriber[]> Result);
 }
