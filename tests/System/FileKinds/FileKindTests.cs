@@ -58,7 +58,8 @@ public sealed class FileKindTests(TwoClusters clusters) : IClassFixture<TwoClust
         {
             await cell.DeleteAsync();
             await cell.RunAsync("rollback", cell.Directory, "--to", $"{cell.First}");
-        }),
+        }
+        ),
 
         ["PUT /api/file"] = ("KCCRCKCK", cell => PutAsync(cell, edit: false)),
         ["PUT /api/file as an edit"] = ("KKKRCKCK", cell => PutAsync(cell, edit: true)),
@@ -79,12 +80,14 @@ public sealed class FileKindTests(TwoClusters clusters) : IClassFixture<TwoClust
         {
             await cell.DeleteAsync();
             await RestoreAsync(cell, cell.First, Revision.Missing);
-        }),
+        }
+        ),
         ["POST /api/rollback past a deletion"] = ("KCCRCKCR", async cell =>
         {
             await cell.DeleteAsync();
             await cell.PostAsync("/api/rollback", new { path = cell.Directory, revision = cell.First.Value });
-        }),
+        }
+        ),
 
         ["IDoozer.SetAsync"] = ("KCCCCKCK", cell => cell.Client.SetAsync(cell.Path, Cell.Next, cell.Before.Revision)),
         ["WriteKind.Add"] = ("KKKRRKRK", cell => cell.AddAsync()),
