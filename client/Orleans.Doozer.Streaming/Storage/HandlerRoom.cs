@@ -23,14 +23,19 @@ internal static class HandlerRoom
     /// <summary>
     /// Commits a publication, and repeats it as a handler's if it is refused while the handler's batch is queued.
     /// </summary>
-    public static async Task<TransactionResult> CommitAsync(
-        IDoozer doozer, DoozerTransaction publication, string? batch, CancellationToken cancellationToken)
+    public static Task<TransactionResult> CommitAsync(
+        IDoozer doozer, DoozerTransaction publication, string? batch, CancellationToken cancellationToken) => batch is null
+        ? doozer.CommitAsync(publication, null, cancellationToken)
+        : CommitInHandlerAsync(doozer, publication, batch, cancellationToken);
+
+    private static async Task<TransactionResult> CommitInHandlerAsync(
+        IDoozer doozer, DoozerTransaction publication, string batch, CancellationToken cancellationToken)
     {
         try
         {
             return await doozer.CommitAsync(publication, null, cancellationToken).ConfigureAwait(false);
         }
-        catch (DoozerException refusal) when (refusal.IsFull && batch is not null)
+        catch (DoozerException refusal) when (refusal.IsFull)
         {
             if (await TryRepeatAsync(doozer, publication, batch, cancellationToken).ConfigureAwait(false) is { } result)
             {

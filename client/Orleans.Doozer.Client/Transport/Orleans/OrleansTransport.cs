@@ -17,6 +17,7 @@ internal sealed class OrleansTransport(Func<IGrainFactory> grains, DoozerClientO
 {
     private readonly StoreChannel?[] _channels = new StoreChannel?[options.FrontDoors];
     private readonly ConcurrentDictionary<string, StoreWatchChannel> _directWatches = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, WatchChannel> _watches = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<Type, GrainType> _grainTypes = new();
 
     /// <summary>Gets the function that returns why the underlying host cannot address a call, or null if it can.</summary>
@@ -52,8 +53,10 @@ internal sealed class OrleansTransport(Func<IGrainFactory> grains, DoozerClientO
             return direct;
         }
 
-        return new WatchChannel(Resolve<IWatchGrain>(NodeGrainKeys.Create(options.Store, node)), this);
+        return _watches.GetOrAdd(node, static (node, transport) => transport.OpenWatches(node), this);
     }
+
+    private WatchChannel OpenWatches(string node) => new(Resolve<IWatchGrain>(NodeGrainKeys.Create(options.Store, node)), this);
 
     private StoreChannel Open(int index) =>
         new(Resolve<IStoreGrain>(StoreGrainKeys.Create(options.Store, index)), this, isDirect: true);
