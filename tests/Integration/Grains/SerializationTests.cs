@@ -120,6 +120,7 @@ public sealed class SerializationTests(OverOrleans shared) : IClassFixture<OverO
         DateTimeOffset time => $"{time.UtcTicks}",
         string or bool or IFormattable or Revision => $"{value}",
         DoozerException error => $"{error.GetType()} {error.Code} {error.Message}",
+        DuplicateKeyException error => $"{error.GetType()} {error.KeyName} {error.Message}",
         ReadOnlyMemory<byte> bytes => Convert.ToHexString(bytes.Span),
         IEnumerable items => $"[{string.Join(", ", items.Cast<object>().Select(Describe))}]",
         _ => Describe(PropertiesOf(value.GetType()).Select(each => $"{each.Name}={Describe(each.GetValue(value))}")),

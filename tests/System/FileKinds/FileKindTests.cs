@@ -54,12 +54,8 @@ public sealed class FileKindTests(TwoClusters clusters) : IClassFixture<TwoClust
         ["doozer rollback"] = ("KRRRCKCR", cell => cell.RunAsync("rollback", cell.Directory, "--to", $"{cell.First}")),
         ["doozer rollback of a deletion"] = ("KGGKKKGK", async cell =>
             await cell.RunAsync("rollback", cell.Directory, "--to", $"{await cell.DeleteAsync()}")),
-        ["doozer rollback past a deletion"] = ("KCCRCKCR", async cell =>
-        {
-            await cell.DeleteAsync();
-            await cell.RunAsync("rollback", cell.Directory, "--to", $"{cell.First}");
-        }
-        ),
+        ["doozer rollback past a deletion"] = ("KCCRCKCR", AfterDeletion(cell =>
+            cell.RunAsync("rollback", cell.Directory, "--to", $"{cell.First}"))),
 
         ["PUT /api/file"] = ("KCCRCKCK", cell => PutAsync(cell, edit: false)),
         ["PUT /api/file as an edit"] = ("KKKRCKCK", cell => PutAsync(cell, edit: true)),
@@ -76,18 +72,10 @@ public sealed class FileKindTests(TwoClusters clusters) : IClassFixture<TwoClust
             cell.PostAsync("/api/rollback", new { path = cell.Directory, revision = cell.First.Value })),
         ["POST /api/rollback of a deletion"] = ("KGGKKKGK", async cell =>
             await cell.PostAsync("/api/rollback", new { path = cell.Directory, revision = (await cell.DeleteAsync()).Value })),
-        ["POST /api/restore past a deletion"] = ("KCCRCKCR", async cell =>
-        {
-            await cell.DeleteAsync();
-            await RestoreAsync(cell, cell.First, Revision.Missing);
-        }
-        ),
-        ["POST /api/rollback past a deletion"] = ("KCCRCKCR", async cell =>
-        {
-            await cell.DeleteAsync();
-            await cell.PostAsync("/api/rollback", new { path = cell.Directory, revision = cell.First.Value });
-        }
-        ),
+        ["POST /api/restore past a deletion"] = ("KCCRCKCR", AfterDeletion(cell =>
+            RestoreAsync(cell, cell.First, Revision.Missing))),
+        ["POST /api/rollback past a deletion"] = ("KCCRCKCR", AfterDeletion(cell =>
+            cell.PostAsync("/api/rollback", new { path = cell.Directory, revision = cell.First.Value }))),
 
         ["IDoozer.SetAsync"] = ("KCCCCKCK", cell => cell.Client.SetAsync(cell.Path, Cell.Next, cell.Before.Revision)),
         ["WriteKind.Add"] = ("KKKRRKRK", cell => cell.AddAsync()),
@@ -155,6 +143,12 @@ public sealed class FileKindTests(TwoClusters clusters) : IClassFixture<TwoClust
 
         Assert.True(faults.Count == 0, string.Join('\n', faults));
     }
+
+    private static Func<Cell, Task> AfterDeletion(Func<Cell, Task> route) => async cell =>
+    {
+        await cell.DeleteAsync();
+        await route(cell);
+    };
 
     private static Task<string> ImportAsync(Cell cell, string value, params string[] options) =>
         cell.PipeAsync($$"""{"{{Cell.StateName}}":"{{value}}"}""", ["import", "-", "--prefix", cell.Directory, .. options]);
