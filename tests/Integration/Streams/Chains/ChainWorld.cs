@@ -35,6 +35,9 @@ internal sealed class ChainWorld
 
     // A batch fails within 3 s, its cause is recorded within 7 s, and a reader finds a returned batch within 10 s.
     private static readonly TimeSpan StallTime = TimeSpan.FromSeconds(15);
+
+    // Readers that keep up with a publisher never let it fill the store, so it also stops at this time.
+    private static readonly TimeSpan PublishingTime = TimeSpan.FromSeconds(100);
     private static readonly Glob StreamFilesGlob = Glob.Parse($"{Batches.Files.Root}/**");
 
     private readonly List<TaskCompletionSource> _steps = [];
@@ -255,7 +258,7 @@ internal sealed class ChainWorld
     private async Task PublishAllAsync()
     {
         var hasRoom = true;
-        while (hasRoom)
+        while (hasRoom && Now < PublishingTime)
         {
             hasRoom = await Application.TryPublishAsync();
         }
