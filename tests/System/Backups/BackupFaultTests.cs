@@ -50,6 +50,11 @@ public sealed class BackupFaultTests : IDisposable
             }
         }
 
+        // The runtime's own sync ignores this error.
+        var readOnly = await BackUpAsync(uri, $"{Sync}:error=EROFS");
+        Assert.True(readOnly is { ExitCode: 2, Output: "" }, $"{readOnly}");
+        Assert.Contains("Read-only file system", readOnly.Error, StringComparison.Ordinal);
+
         Assert.Equal($"/file {value}\n", (await Programs.RunAsync(Programs.Doozerd, ["dump", good])).Output);
     }
 
