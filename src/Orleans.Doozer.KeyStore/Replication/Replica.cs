@@ -227,10 +227,13 @@ public sealed partial class Replica
     /// <summary>
     /// Submits an encoded command. It is rejected immediately unless this node leads, all members can read it, and the queue
     /// and the memory have room. <paramref name="origin"/> is the follower that forwarded the command, if any.
+    /// <paramref name="hasReachedCeiling"/> rejects a first attempt for lack of room.
     /// </summary>
-    public void Propose(long token, byte[] command, Effects effects, NodeId origin = default)
+    public void Propose(
+        long token, byte[] command, Effects effects, NodeId origin = default,
+        Predicate<DoozerTransaction>? hasReachedCeiling = null)
     {
-        if (Admit(token, command) is { } completion)
+        if (Admit(token, command, hasReachedCeiling) is { } completion)
         {
             effects.Completions.Add(completion);
         }
@@ -462,7 +465,7 @@ public sealed partial class Replica
     }
 
     /// <summary>Queues a command, or returns its result if it is refused or already applied.</summary>
-    private CommandCompletion? Admit(long token, byte[] command)
+    private CommandCompletion? Admit(long token, byte[] command, Predicate<DoozerTransaction>? hasReachedCeiling)
     {
         var refusal = new CommandCompletion(token, CommandStatus.NotProposed, default, default);
         if (!IsLeading || !CanLead)
@@ -507,6 +510,11 @@ public sealed partial class Replica
         if (_reconciler.LosesQuorum(_machine!.Current, decoded, _self))
         {
             return refusal with { Status = CommandStatus.LosesQuorum };
+        }
+
+        if (hasReachedCeiling?.Invoke(decoded.Transaction) == true)
+        {
+            return refusal with { Outcome = new(DoozerErrorCode.LimitExceeded, _machine.Current.Revision, Duplicate: false) };
         }
 
         var verdict = _admission.Check(_machine, decoded, Memory, Disk.Share, _commands.GrowthBytes, out var growth);

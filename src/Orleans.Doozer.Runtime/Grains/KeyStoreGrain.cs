@@ -60,7 +60,7 @@ internal sealed class KeyStoreGrain(OpenStores stores, StoreShutdown shutdown)
             bytes += command?.Length ?? throw Incomplete();
         }
 
-        return Host.PeerBacklog.RunAsync(from, bytes, () => Host.ProposeAsync(request, from));
+        return Host.PeerBacklog.RunAsync(from, bytes, () => Store.Node.ProposeForwardedAsync(request, from));
     }
 
     public Task<int[]?> Leases(Envelope envelope, LeaseRequest request)

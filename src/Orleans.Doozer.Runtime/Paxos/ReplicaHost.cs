@@ -199,14 +199,15 @@ internal sealed class ReplicaHost : IAsyncDisposable
     }
 
     /// <summary>Proposes commands with this node as the leader. Completes when the outcome of each is known here.</summary>
-    public Task<ProposeReply> ProposeAsync(ProposeRequest request, NodeId origin = default)
+    public Task<ProposeReply> ProposeAsync(
+        ProposeRequest request, NodeId origin = default, Func<DoozerTransaction, string?>? checkCeiling = null)
     {
         if (request.Commands.Length == 0)
         {
             return Task.FromResult(new ProposeReply([]));
         }
 
-        var input = new ProposeInput(request.Commands, origin);
+        var input = new ProposeInput(request.Commands, origin, checkCeiling);
         Post(input);
         return input.Task;
     }

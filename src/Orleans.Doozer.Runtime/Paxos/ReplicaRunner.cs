@@ -152,11 +152,7 @@ internal sealed class ReplicaRunner : IAsyncDisposable
             case ProposeInput propose:
                 _replica.Memory = _services.Memory.Files;
                 _replica.Disk.Share = _host.DiskShare;
-                for (var i = 0; i < propose.Commands.Length; i++)
-                {
-                    _replica.Propose(_effects.AddWaiter(propose, i), propose.Commands[i], effects, propose.Origin);
-                }
-
+                propose.Submit(_replica, effects, _effects.AddWaiter);
                 break;
             case LeaseInput leases:
                 _replica.SubmitLeaseRequest(_effects.AddWaiter(leases), leases.Request, nowMs, effects);

@@ -47,18 +47,29 @@ internal sealed class MessageInput(
 }
 
 /// <summary>The commands of one propose call, which completes when all their outcomes are known.</summary>
-internal sealed class ProposeInput(byte[][] commands, NodeId origin = default) : StoreInput
+/// <param name="commands">The encoded commands.</param>
+/// <param name="origin">The follower that forwarded them, or none.</param>
+/// <param name="checkCeiling">Returns why the store has no room for a write, or null if it has.</param>
+internal sealed class ProposeInput(
+    byte[][] commands, NodeId origin = default, Func<DoozerTransaction, string?>? checkCeiling = null) : StoreInput
 {
     private readonly TaskCompletionSource<ProposeReply> _reply = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CommandResult[] _results = new CommandResult[commands.Length];
     private int _remaining = commands.Length;
-
-    public byte[][] Commands => commands;
-
-    /// <summary>Gets the follower that forwarded the commands, or none.</summary>
-    public NodeId Origin => origin;
+    private string?[]? _refusals;
 
     public Task<ProposeReply> Task => _reply.Task;
+
+    /// <summary>Submits the commands. <paramref name="addWaiter"/> returns the token for a command's position.</summary>
+    public void Submit(Replica replica, Effects effects, Func<StoreInput, int, long> addWaiter)
+    {
+        var index = 0;
+        Predicate<DoozerTransaction> hasReachedCeiling = transaction => HasReachedCeiling(transaction, index);
+        for (; index < commands.Length; index++)
+        {
+            replica.Propose(addWaiter(this, index), commands[index], effects, origin, hasReachedCeiling);
+        }
+    }
 
     public void Complete(int index, CommandCompletion completion)
     {
@@ -66,7 +77,7 @@ internal sealed class ProposeInput(byte[][] commands, NodeId origin = default) :
             completion.Status, completion.Outcome.Error, completion.Outcome.Revision, completion.Slot, completion.Outcome.TimeMs);
         if (--_remaining == 0)
         {
-            _reply.TrySetResult(new ProposeReply(_results));
+            _reply.TrySetResult(new ProposeReply(_results) { Refusals = _refusals });
         }
     }
 
@@ -81,7 +92,19 @@ internal sealed class ProposeInput(byte[][] commands, NodeId origin = default) :
             }
         }
 
-        _reply.TrySetResult(new ProposeReply(_results));
+        _reply.TrySetResult(new ProposeReply(_results) { Refusals = _refusals });
+    }
+
+    private bool HasReachedCeiling(DoozerTransaction transaction, int index)
+    {
+        if (checkCeiling?.Invoke(transaction) is not { } refusal)
+        {
+            return false;
+        }
+
+        _refusals ??= new string?[commands.Length];
+        _refusals[index] = refusal;
+        return true;
     }
 }
 

@@ -41,6 +41,21 @@ internal sealed class StoreAdmission(ReplicaHost host, ReplicaServices services)
         return Describe(new(CapacityResource.Size, bytes, services.Options.MaxStoreBytes), "this node");
     }
 
+    /// <summary>Returns why this leader rejects a write that a follower has admitted, or null if it does not.</summary>
+    /// <remarks>
+    /// A follower acknowledges writes before it applies them, and its report of the leader can be a second old. While it lags, it
+    /// therefore admits any amount beyond a ceiling.
+    /// </remarks>
+    public string? CheckForwarded(DoozerTransaction transaction)
+    {
+        if (Ceiling.Of(WriteClasses.Of(transaction)) is not { IsBelowLimit: true } ceiling || host.Machine is not { } machine)
+        {
+            return null;
+        }
+
+        return AdmissionPolicy.CheckCeiling(machine.Current, transaction, ceiling, _status.ReadUsage());
+    }
+
     /// <inheritdoc cref="IStoreNode.HasRoomAsync"/>
     public async ValueTask<bool> HasRoomAsync(DoozerTransaction transaction, long bytes)
     {

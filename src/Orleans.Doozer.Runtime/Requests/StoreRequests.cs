@@ -4,6 +4,7 @@ using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Runtime.Directories;
+using Orleans.Doozer.Runtime.Grains;
 using Orleans.Doozer.Runtime.Paxos;
 
 namespace Orleans.Doozer.Runtime.Requests;
@@ -132,6 +133,10 @@ internal sealed class StoreRequests(ReplicaHost host, StoreWatches watches, Repl
         _forwarder.WriteAsync(
             CommandCodec.Encode(new Command(null, WriteKind.Set, path, value, expected)), id: null, cancellationToken,
             new(Token: null, IsCoordination: true));
+
+    /// <summary>Proposes the writes that a follower has forwarded, with this node as the leader.</summary>
+    internal Task<ProposeReply> ProposeForwardedAsync(ProposeRequest request, NodeId follower) =>
+        host.ProposeAsync(request, follower, _admission.CheckForwarded);
 
     public Task<LeaseReply> RequestLeasesAsync(LeaseRequest request) => RequestLeasesAsync(token: null, request);
 

@@ -176,6 +176,7 @@ internal sealed class WriteForwarder
         for (var i = 0; i < batch.Count; i++)
         {
             var result = reply.Results[i];
+            var refusal = reply.Refusals?[i];
             switch (result.Status)
             {
                 case CommandStatus.Applied:
@@ -186,6 +187,9 @@ internal sealed class WriteForwarder
                         DoozerErrorCode.UnknownVerb,
                         "some nodes run an older version that cannot read this write; nothing was changed; "
                         + "upgrade them first (/ctl/node/*/version shows which)");
+                    break;
+                case CommandStatus.NotProposed when refusal is not null:
+                    batch[i].Abandon(DoozerErrorCode.LimitExceeded, refusal, isFull: true);
                     break;
                 case CommandStatus.NotProposed when result.Error == DoozerErrorCode.LimitExceeded:
                     fullReason ??= _admission.DescribeLeaderAsync();

@@ -1,8 +1,13 @@
 using System.Collections.Concurrent;
 using System.Reflection;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
+using Orleans.Doozer.Grains;
 using Orleans.Doozer.Integration.Tests;
+using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Providers.Tests;
+using Orleans.Doozer.Runtime.Paxos;
+using Orleans.Doozer.Runtime.Requests;
 using Orleans.Doozer.Security;
 using static Orleans.Doozer.Streaming.Tests.StreamApplication;
 
@@ -97,6 +102,36 @@ public sealed class StreamBoundTests
 
         static async Task<DoozerErrorCode> WriteAsync(IStoreNode node, DoozerTransaction transaction) =>
             (await node.WriteAsync(new(node.NewRequestId(), transaction), default)).Error;
+    }
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task Append_LaggingFollowerAdmitsIt_IsRejectedByTheLeaderUnlessItIsARetry()
+    {
+        await using var cluster = await TestCluster.StartAsync(
+            nodes: 2, options => options.ConfigureNode = (_, node) => node.MaxStoreBytes = 1_000_000);
+        var leader = await cluster.LeaderAsync();
+        var follower = cluster.Nodes.Single(node => node != leader);
+
+        // A follower that has not applied the first append admits every write, so this bypasses its own check.
+        var forwarder = new WriteForwarder(
+            follower.Stores.GetHost("default"), follower.Services.GetRequiredService<ReplicaServices>());
+        var first = follower.Store.NewRequestId();
+        var append = new DoozerWrite(WriteKind.Append, $"{Root}/0", new byte[300_000]);
+        var accepted = await ForwardAsync(first, append);
+
+        var replies = await Task.WhenAll(
+            ForwardAsync(follower.Store.NewRequestId(), new(WriteKind.Set, "/state", Event)),
+            ForwardAsync(follower.Store.NewRequestId(), append),
+            ForwardAsync(first, append));
+
+        Assert.Equal([default, DoozerErrorCode.LimitExceeded, default], replies.Select(reply => reply.Error));
+        Assert.True(replies[1].IsFull);
+        Assert.Contains("/orleans-stream", replies[1].Detail);
+        Assert.Equal(accepted.Revision, replies[2].Revision);
+
+        Task<WriteReply> ForwardAsync(RequestId id, DoozerWrite write) =>
+            forwarder.WriteAsync(CommandCodec.Encode(new Command(id, new([], [write], []))), id, CancellationToken.None);
     }
 
     [Fact]

@@ -27,7 +27,12 @@ public sealed record ProposeRequest([property: Id(0)] byte[][] Commands);
 /// <summary>The results of the commands, in request order.</summary>
 [GenerateSerializer, Immutable, Alias("doozer.ProposeReply")]
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ProposeReply([property: Id(0)] CommandResult[] Results);
+public sealed record ProposeReply([property: Id(0)] CommandResult[] Results)
+{
+    /// <summary>Gets the message for each command that has reached its ceiling, in request order, or null if none has.</summary>
+    [Id(1)]
+    public string?[]? Refusals { get; init; }
+}
 
 /// <summary>The result of one command. The store's time is in Unix milliseconds, or 0 for none.</summary>
 [GenerateSerializer, Immutable, Alias("doozer.CommandResult")]
