@@ -47,10 +47,10 @@ internal static class ProvidersCommand
     }.AcceptOnlyFromAmong(Short, Sustained, Carts, Cold);
 
     // Unlike the other load programs, an application has tiered compilation. Spinning threads would slow down the servers.
-    private static readonly LoadProgram Silos = LoadProgram.Self.With("provider-silos") with
-    {
-        Variables = new Dictionary<string, string> { ["DOTNET_ThreadPool_UnfairSemaphoreSpinLimit"] = "0" },
-    };
+    public static IReadOnlyDictionary<string, string> ApplicationVariables { get; } =
+        new Dictionary<string, string> { ["DOTNET_ThreadPool_UnfairSemaphoreSpinLimit"] = "0" };
+
+    private static LoadProgram Silos => LoadProgram.Self.With("provider-silos") with { Variables = ApplicationVariables };
 
     public static IEnumerable<Command> Create()
     {
@@ -59,7 +59,7 @@ internal static class ProvidersCommand
             Systems, Only, Encodings, History, Rounds, Seconds, Doozerd, Sql, Redis3, ColdSilo,
         };
         providers.SetAction(CompareAsync);
-        return [providers, CreateSilosCommand(), CompressionCommand.Create()];
+        return [providers, CreateSilosCommand(), CompressionCommand.Create(), .. AlternateCommand.Create()];
     }
 
     private static Command CreateSilosCommand()

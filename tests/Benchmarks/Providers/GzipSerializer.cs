@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.IO.Compression;
 using Orleans.Storage;
 
@@ -10,13 +11,11 @@ internal sealed class GzipSerializer(IGrainStorageSerializer inner) : IGrainStor
 
     public static byte[] Compress(ReadOnlySpan<byte> value, int level)
     {
-        using var output = new MemoryStream(value.Length / 2);
-        using (var gzip = new GZipStream(output, new ZLibCompressionOptions { CompressionLevel = level }, leaveOpen: true))
-        {
-            gzip.Write(value);
-        }
-
-        return output.ToArray();
+        var windowLog = Math.Clamp(int.Log2(value.Length) + 1, 12, 15);
+        using var output = MemoryPool<byte>.Shared.Rent((int)GZipEncoder.GetMaxCompressedLength(value.Length));
+        return GZipEncoder.TryCompress(value, output.Memory.Span, out var length, level, windowLog)
+            ? output.Memory[..length].ToArray()
+            : throw new InvalidOperationException("the compressed value exceeds its stated maximum");
     }
 
     public BinaryData Serialize<T>(T? input) => new(Compress(inner.Serialize(input), DoozersLevel));

@@ -23,6 +23,9 @@ internal sealed class ProviderServers(string? doozerd, string? sqlFolder, string
     /// <summary>Gets the directory for the data of embedded nodes.</summary>
     public string Home => _home;
 
+    /// <summary>Gets the servers' processes, apart from those of PostgreSQL.</summary>
+    public IEnumerable<int> ProcessIds => _processes.Concat(_cluster?.Processes ?? []).Select(server => server.Id);
+
     /// <summary>Checks the output of <c>redis-server --version</c> for a version that has WAITAOF.</summary>
     public static bool HasWaitAof(string versionLine) =>
         Version.TryParse(versionLine.Split("v=")[^1].Split(' ')[0], out var version) && version >= new Version(7, 2);
@@ -50,7 +53,7 @@ internal sealed class ProviderServers(string? doozerd, string? sqlFolder, string
             return;
         }
 
-        var servers = _processes.Concat(_cluster?.Processes ?? []).Sum(server => UsageMeter.ReadMemoryMb(server.Id));
+        var servers = ProcessIds.Sum(UsageMeter.ReadMemoryMb);
         samples.Add(new(column, "RSS of silos and servers (MiB)", silos.Value + servers));
     }
 

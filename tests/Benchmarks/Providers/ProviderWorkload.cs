@@ -14,6 +14,8 @@ internal sealed class ProviderWorkload(ProviderSilos silos, CancellationToken ca
     private const int Grains = 20_000;
     private static readonly TimeSpan ReadingInterval = TimeSpan.FromSeconds(1);
 
+    private long _rewrites;
+
     public Dictionary<string, double> Results { get; } = [];
 
     /// <summary>Measures an application's first seconds, during which the JIT compiler is still busy.</summary>
@@ -37,6 +39,17 @@ internal sealed class ProviderWorkload(ProviderSilos silos, CancellationToken ca
             Results["Managed heap of the three silos (MiB)"] = GC.GetGCMemoryInfo().TotalCommittedBytes / MiB;
             Results["Live objects of the three silos (MiB)"] = GC.GetTotalMemory(forceFullCollection: true) / MiB;
         }
+    }
+
+    /// <summary>Writes the next grains' carts or texts, and returns the writes per second.</summary>
+    public async Task<double> RewriteAsync(int writes, bool isText)
+    {
+        var run = await CallEachAsync(writes, _ =>
+        {
+            var grain = Interlocked.Increment(ref _rewrites) % Grains;
+            return isText ? silos.Grain(grain).WriteAsync() : silos.Cart(grain).WriteAsync();
+        });
+        return run.Rate;
     }
 
     /// <summary>Measures writes after an equally long warm-up, so that snapshots and full collections count.</summary>
