@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Compression;
 using System.IO.Hashing;
@@ -18,8 +19,10 @@ internal static class Gzip
     // Level 1 builds no Huffman tables, which take most of the time for a small value, also when it is read.
     // tests/Benchmarks/README.md compares the levels.
     private const int SmallBytes = 2048;
-    private static readonly ZLibCompressionOptions SmallLevel = new() { CompressionLevel = 1 };
-    private static readonly ZLibCompressionOptions LargeLevel = new() { CompressionLevel = 6 };
+    private const int SmallLevel = 1;
+    private const int LargeLevel = 6;
+    private const int MinWindowLog = 12;
+    private const int MaxWindowLog = 15;
 
     public static ReadOnlySpan<byte> Prefix => "doozer:gzip:"u8;
 
@@ -61,15 +64,18 @@ internal static class Gzip
 
     public static byte[] Compress(ReadOnlySpan<byte> value)
     {
-        using var output = new MemoryStream(value.Length / 2);
-        output.Write(Prefix);
         var level = value.Length < SmallBytes ? SmallLevel : LargeLevel;
-        using (var gzip = new GZipStream(output, level, leaveOpen: true))
+
+        // A window that is larger than the value finds nothing more, and takes longer to set up.
+        var windowLog = Math.Clamp(int.Log2(value.Length) + 1, MinWindowLog, MaxWindowLog);
+        using var rented = MemoryPool<byte>.Shared.Rent((int)GZipEncoder.GetMaxCompressedLength(value.Length));
+        var output = rented.Memory.Span;
+        if (!GZipEncoder.TryCompress(value, output, out var length, level, windowLog))
         {
-            gzip.Write(value);
+            throw new InvalidOperationException($"the compressed form of {value.Length} bytes exceeds its stated maximum");
         }
 
-        return output.ToArray();
+        return [.. Prefix, .. output[..length]];
     }
 
     /// <summary>Decompresses a value. It inflates no more than the length that the value's trailer declares.</summary>
