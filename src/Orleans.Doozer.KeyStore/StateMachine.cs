@@ -132,6 +132,14 @@ public sealed class StateMachine
     /// <summary>Gets the estimated memory of the applications' membership tables. Any thread may read it.</summary>
     internal long MembershipBytes { get; private set; }
 
+    /// <summary>Gets the size of all commands since the state was loaded. Only the applying thread may read it.</summary>
+    public long LogBytes => History.LogBytes;
+
+    /// <summary>
+    /// Gets the oldest revision whose values a read, a watch or a snapshot can need. Only the applying thread may read it.
+    /// </summary>
+    public Revision OldestState => new(Math.Min(History.Oldest.Value - 1, _slots.OldestRevision.Value));
+
     /// <summary>The limits.</summary>
     public StateMachineOptions Options { get; }
 
@@ -249,6 +257,16 @@ public sealed class StateMachine
 
         _slots.ForgetBefore(slot);
         SnapshotCandidate = Slot.Max(SnapshotCandidate, BaseSlot);
+    }
+
+    /// <summary>Drops the history up to a revision, and keeps later snapshots from needing a state before it.</summary>
+    internal void ForgetHistory(Revision through)
+    {
+        History.Publish(Current, through);
+        if (_slots[SnapshotCandidate].View.Revision < through)
+        {
+            SnapshotCandidate = RetainStateFrom(Applied);
+        }
     }
 
     /// <summary>

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Gateway.Connections;
 
@@ -13,7 +12,7 @@ namespace Orleans.Doozer.Gateway.Connections;
 internal sealed class SnapshotCursor
 {
     private readonly SemaphoreSlim _lock = new(1);
-    private IEnumerator<byte[]>? _chunks;
+    private IAsyncEnumerator<byte[]>? _chunks;
     private string _pattern = "";
     private Revision _revision;
     private bool _withVersions;
@@ -23,10 +22,9 @@ internal sealed class SnapshotCursor
     public async Task<(byte[]? Chunk, Revision Revision)> ReadAsync(
         ClientRequest request, Glob glob, CancellationToken cancellationToken)
     {
-        // Encoding is slow, and the caller is the reading loop, which must continue with other requests.
+        // Rebuilding an old state is slow, and the caller is the reading loop, which must continue with other requests.
         await Task.Yield();
         await _lock.WaitAsync(cancellationToken);
-        using var work = new SlowWorkLimiter();
         try
         {
             var message = request.Message;
@@ -34,19 +32,16 @@ internal sealed class SnapshotCursor
                 || _pattern != glob.Pattern || _withVersions != message.Versions || message.Offset < _next - 1)
             {
                 var view = await request.ReadAsync(glob.Scope);
-                _chunks?.Dispose();
-                await work.YieldAsync(cancellationToken);
-                _chunks = request.Session.Node.EncodeBackup(view, glob, message.Versions).GetEnumerator();
+                await CloseAsync();
+                _chunks = request.Session.Node.EncodeBackup(view, glob, message.Versions).GetAsyncEnumerator(cancellationToken);
                 (_pattern, _revision, _withVersions, _next) = (glob.Pattern, view.Revision, message.Versions, 0);
             }
 
             for (; _next <= message.Offset; _next++)
             {
-                await work.YieldAsync(cancellationToken);
-                if (!_chunks.MoveNext())
+                if (!await _chunks.MoveNextAsync())
                 {
-                    _chunks.Dispose();
-                    _chunks = null;
+                    await CloseAsync();
                     return (null, _revision);
                 }
             }
@@ -56,13 +51,21 @@ internal sealed class SnapshotCursor
         catch
         {
             // An encoder that has failed would report the end of the snapshot to a retry.
-            _chunks?.Dispose();
-            _chunks = null;
+            await CloseAsync();
             throw;
         }
         finally
         {
             _lock.Release();
+        }
+    }
+
+    private async ValueTask CloseAsync()
+    {
+        if (_chunks is { } chunks)
+        {
+            _chunks = null;
+            await chunks.DisposeAsync();
         }
     }
 }

@@ -12,7 +12,7 @@ internal static class StateChecksum
 {
     /// <summary>Hashes a file's path, value, revision, lease and stamp. A missing file has the term 0.</summary>
     public static ulong OfFile(string path, StoredFile file) =>
-        file.Exists ? Hash(path.AsSpan(), XxHash3.HashToUInt64(file.Content.Span)) : 0;
+        file.Exists ? Hash(path.AsSpan(), file.Hash) : 0;
 
     /// <summary>Hashes a remembered request and its result.</summary>
     public static ulong OfRequest(in RequestEntry request)

@@ -36,7 +36,16 @@ public static class DeletedSecrets
             select file.Key;
     }
 
-    private static Form FormOf(string path, StoredFile file) => file.Exists ? FormOf(path, file.Value.Span) : Form.Missing;
+    private static Form FormOf(string path, StoredFile file) => file switch
+    {
+        { Exists: false } => Form.Missing,
+
+        // The value may have left memory, so it is not read. It is too large for a tombstone.
+        { Cell: not null } when OrleansFiles.IsNameRecord(path) => Form.Missing,
+        { Cell.IsEncrypted: true } => Form.Encrypted,
+        { Cell: not null } => Form.Plaintext,
+        _ => FormOf(path, file.Value.Span),
+    };
 
     private static Form FormOf(DoozerEntry? file) => file is null ? Form.Missing : FormOf(file.Path, file.Value.Span);
 

@@ -141,6 +141,10 @@ public sealed class History
         return record?.Revision ?? default;
     }
 
+    /// <summary>Determines whether a change can be read without the disk, or is no longer retained.</summary>
+    public bool IsInMemory(Revision change) =>
+        _ring[change.Value] is not ({ File.Cell.IsEmpty: true } or { Previous.Cell.IsEmpty: true });
+
     /// <summary>Enumerates the retained changes from a revision on, without those that are compacted meanwhile.</summary>
     internal IEnumerable<HistoryRecord> RecordsFrom(Revision from)
     {
@@ -195,9 +199,11 @@ public sealed class History
         }
     }
 
-    internal void Publish(StoreView view)
+    /// <summary>Publishes a state, and drops the revisions that exceed the limits or are not after a given one.</summary>
+    internal void Publish(StoreView view, Revision? forgetThrough = null)
     {
-        var (forgotten, floor) = (_floor, _floor);
+        var forgotten = _floor;
+        var floor = Math.Clamp(forgetThrough?.Value ?? forgotten, forgotten, _written);
         while (_written - floor > _limit || (floor < _written && IsTooLargeAfter(_ring[floor + 1]!, view)))
         {
             floor++;

@@ -49,6 +49,9 @@ internal sealed class SlotLog
     /// <summary>Gets the estimated size of the base slot's snapshot.</summary>
     public long FirstSnapshotBytes { get; private set; }
 
+    /// <summary>Gets the revision of the oldest state that is not released.</summary>
+    public Revision OldestRevision => _states[0].View.Revision;
+
     /// <summary>The newest slot.</summary>
     public Slot Last => _states[^1].Slot;
 

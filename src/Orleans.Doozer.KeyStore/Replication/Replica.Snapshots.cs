@@ -38,6 +38,12 @@ public sealed partial class Replica
     }
 
     /// <summary>
+    /// Reports that values which were replaced up to a revision are unreadable (<see cref="ValueArchive"/>). The history then
+    /// starts after it, and the next snapshot has a state that does not need them.
+    /// </summary>
+    public void ForgetHistory(Revision through) => _machine?.ForgetHistory(through);
+
+    /// <summary>
     /// Retains the log for a node that copies the base snapshot. The host calls it with slot 0 before it opens the snapshot, so
     /// that no truncation can come between, and with the snapshot's slot for each chunk.
     /// </summary>

@@ -28,6 +28,8 @@ public static class MemoryCost
     // The header and padding of the content array, the revision and the stamp, and the entry in the directory.
     private const int FileBytes = 64;
 
+    private const int CellBytes = 72;
+
     // The entry in the lease's set of files, and the header of its path string.
     private const int EphemeralBytes = 72;
 
@@ -133,6 +135,11 @@ public static class MemoryCost
     private static long OfFile(string path, int valueLength, LeaseId lease)
     {
         long bytes = FileBytes + path.Length + valueLength;
+        if (StoredFile.NeedsCell(valueLength, lease))
+        {
+            bytes += CellBytes;
+        }
+
         if (!lease.IsNone)
         {
             return bytes + EphemeralBytes + (2L * path.Length);

@@ -185,6 +185,11 @@ public sealed class StoreView
         var entry => [(path, entry.File)],
     };
 
+    internal TreeEntry Find(string path) =>
+        string.IsNullOrEmpty(path) || path[0] != '/' || (path.Length > 1 && path[^1] == '/')
+            ? default
+            : FileTree.Find(Root, path, out _);
+
     internal StoreView MoveTo(Slot position) => Copy(Root, position, Authors, Versions, FileChecksum);
 
     internal StoreView With(NameMap equalRoot) => Copy(equalRoot, Position, Authors, Versions, FileChecksum);
@@ -202,9 +207,4 @@ public sealed class StoreView
             Versions = versions,
             FileChecksum = checksum,
         };
-
-    private TreeEntry Find(string path) =>
-        string.IsNullOrEmpty(path) || path[0] != '/' || (path.Length > 1 && path[^1] == '/')
-            ? default
-            : FileTree.Find(Root, path, out _);
 }

@@ -1,4 +1,6 @@
 using System.Buffers.Binary;
+using System.IO.Hashing;
+using System.Runtime.CompilerServices;
 
 namespace Orleans.Doozer.KeyStore;
 
@@ -16,8 +18,8 @@ internal readonly struct StoredFile
 
     // The layout is the revision and the stamp (little endian), then the value. There is no wrapper object: with a million
     // files, each extra object costs memory and marking time in every garbage collection. Few files have a lease; for those,
-    // the revision is negated and the lease precedes the value.
-    private readonly byte[]? _content;
+    // the revision is negated and the lease precedes the value. The array of a large persistent file is in a ValueCell.
+    private readonly object? _item;
 
     // If this is not 0, the array is a page of several files, and the length of this one precedes it.
     private readonly int _offset;
@@ -25,49 +27,63 @@ internal readonly struct StoredFile
     public StoredFile(ReadOnlySpan<byte> value, Revision revision, LeaseId lease = default, Stamp stamp = default)
     {
         var head = lease.IsNone ? HeadLength : HeadLength + sizeof(long);
-        _content = GC.AllocateUninitializedArray<byte>(head + value.Length);
-        BinaryPrimitives.WriteInt64LittleEndian(_content, lease.IsNone ? revision.Value : -revision.Value);
-        BinaryPrimitives.WriteInt64LittleEndian(_content.AsSpan(StampAt), stamp.Bits);
-        value.CopyTo(_content.AsSpan(head));
+        var content = GC.AllocateUninitializedArray<byte>(head + value.Length);
+        BinaryPrimitives.WriteInt64LittleEndian(content, lease.IsNone ? revision.Value : -revision.Value);
+        BinaryPrimitives.WriteInt64LittleEndian(content.AsSpan(StampAt), stamp.Bits);
+        value.CopyTo(content.AsSpan(head));
         if (!lease.IsNone)
         {
-            BinaryPrimitives.WriteInt64LittleEndian(_content.AsSpan(HeadLength), lease.Value);
+            BinaryPrimitives.WriteInt64LittleEndian(content.AsSpan(HeadLength), lease.Value);
         }
+
+        _item = NeedsCell(value.Length, lease) ? new ValueCell(content, revision, stamp, EncryptedValue.HasPrefix(value)) : content;
     }
 
-    private StoredFile(byte[]? content, int offset) => (_content, _offset) = (content, offset);
+    private StoredFile(object? item, int offset) => (_item, _offset) = (item, offset);
 
-    public bool Exists => _content is not null;
+    public bool Exists => _item is not null;
 
     /// <summary>Gets whether the file exists and has no lease.</summary>
     public bool IsPersistent => Exists && !IsBound;
 
     /// <summary>Gets the object that represents the file in the tree. For a packed file, it is a copy.</summary>
-    public object Item => Detach()._content ?? throw new InvalidOperationException("the entry is not a file");
+    public object Item => Detach()._item ?? throw new InvalidOperationException("the entry is not a file");
 
-    public Revision Revision => Exists ? new(Math.Abs(NumberAt(0))) : Revision.Missing;
+    /// <summary>Gets the cell through which the value can leave memory, or null if the file has none.</summary>
+    public ValueCell? Cell => _item as ValueCell;
+
+    public Revision Revision => Cell?.Revision ?? (Exists ? new(Math.Abs(NumberAt(0))) : Revision.Missing);
 
     public LeaseId Lease => IsBound ? new(NumberAt(HeadLength)) : LeaseId.None;
 
-    public Stamp Stamp => Exists ? new(NumberAt(StampAt)) : default;
+    public Stamp Stamp => Cell?.Stamp ?? (Exists ? new(NumberAt(StampAt)) : default);
 
-    public int Length => Value.Length;
+    public int Length => Cell is { } cell ? cell.Length - HeadLength : Value.Length;
 
-    /// <summary>Gets the file's bytes, which must not be modified.</summary>
+    /// <summary>Gets the file's bytes, which must not be modified. For an empty <see cref="Cell"/>, it reads the disk.</summary>
     public ReadOnlyMemory<byte> Value => Exists ? Content[(IsBound ? HeadLength + sizeof(long) : HeadLength)..] : default;
 
     /// <summary>Gets the file's size in a page, or 0 if it is missing or too large for one.</summary>
     public int PackedBytes => Exists && LengthBytes + Content.Length <= MaxPackedBytes ? LengthBytes + Content.Length : 0;
 
-    /// <summary>Gets the encoded revision, stamp, lease and value, which are equal on all replicas.</summary>
+    /// <summary>Gets the hash of <see cref="Content"/>, which is equal on all replicas.</summary>
+    public ulong Hash => Cell?.Hash ?? XxHash3.HashToUInt64(Content.Span);
+
+    /// <summary>Gets the encoded revision, stamp, lease and value.</summary>
     public ReadOnlyMemory<byte> Content => _offset == 0
-        ? _content
-        : _content.AsMemory(_offset, BinaryPrimitives.ReadUInt16LittleEndian(_content.AsSpan(_offset - LengthBytes)));
+        ? Cell?.Content ?? Bytes
+        : Bytes.AsMemory(_offset, BinaryPrimitives.ReadUInt16LittleEndian(Bytes.AsSpan(_offset - LengthBytes)));
 
-    private bool IsBound => Exists && NumberAt(0) < 0;
+    // Only a file without a cell may use this. A checked cast to an array type is slow, and every lookup comes here.
+    private byte[]? Bytes => Unsafe.As<byte[]?>(_item);
 
-    /// <summary>Returns the file in its own array, or at an offset of a page. Null yields a missing file.</summary>
-    public static StoredFile At(byte[]? content, int offset) => new(content, offset);
+    private bool IsBound => Exists && Cell is null && NumberAt(0) < 0;
+
+    /// <summary>Determines whether a file is kept in a <see cref="ValueCell"/>.</summary>
+    public static bool NeedsCell(int valueLength, LeaseId lease) => lease.IsNone && valueLength >= ValueCell.MinValueBytes;
+
+    /// <summary>Returns the file of an <see cref="Item"/>, or at an offset of a page. Null yields a missing file.</summary>
+    public static StoredFile At(object? item, int offset) => new(item, offset);
 
     /// <summary>Returns an equal file that does not keep a page in memory.</summary>
     public StoredFile Detach() => _offset == 0 ? this : new(Content.ToArray(), offset: 0);
@@ -87,5 +103,5 @@ internal readonly struct StoredFile
         ? new(path, Value, Revision) { TimeMs = Stamp.TimeMs, Author = authors.Find(Stamp, Revision), Lease = Lease.Value }
         : null;
 
-    private long NumberAt(int position) => BinaryPrimitives.ReadInt64LittleEndian(_content.AsSpan(_offset + position));
+    private long NumberAt(int position) => BinaryPrimitives.ReadInt64LittleEndian(Bytes.AsSpan(_offset + position));
 }

@@ -1,4 +1,5 @@
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Paxos;
 using Orleans.Doozer.Runtime.Requests;
 using Orleans.Doozer.Runtime.Watches;
 
@@ -33,6 +34,19 @@ internal sealed class DirectoryActivation(DirectoryTree tree, string path, Actio
 
     /// <summary>Records a client's call, which keeps the grain active if the budget has room for it.</summary>
     public void Use() => Load(isUse: true);
+
+    /// <summary>Loads the old values of the page that <see cref="Apply"/> reads from the history next.</summary>
+    /// <exception cref="DoozerUnavailableException">The node has stopped serving, or its disk is too slow.</exception>
+    public Task LoadPageAsync(ChangeBatch batch, OldValueReader oldValues)
+    {
+        var from = _directory is null ? batch.From : tree.FindStart(_directory, batch);
+        if (from is not { } first)
+        {
+            return Task.CompletedTask;
+        }
+
+        return oldValues.LoadChangesAsync(tree.Machine.History, first, PageRevisions, Contains, maxBytes: long.MaxValue);
+    }
 
     /// <summary>Applies as much of a batch as fits into one time slice.</summary>
     /// <returns>The last revision of the batch that is applied.</returns>
@@ -124,6 +138,8 @@ internal sealed class DirectoryActivation(DirectoryTree tree, string path, Actio
         return directory;
     }
 
+    private bool Contains(string changed) => DirectoryTable.IsBelow(changed, path);
+
     /// <summary>
     /// Reads the subtree's changes in one page of the history, and returns the last revision that the page covers.
     /// </summary>
@@ -131,7 +147,7 @@ internal sealed class DirectoryActivation(DirectoryTree tree, string path, Actio
     {
         var history = tree.Machine.History;
         var revisions = (int)Math.Min(PageRevisions, through.Value - from.Value + 1);
-        var page = history.Read(from, revisions, changed => DirectoryTable.IsBelow(changed, path));
+        var page = history.Read(from, revisions, Contains);
         if (!page.TooLate)
         {
             return ([.. page.Events], new(page.Next.Value - 1));

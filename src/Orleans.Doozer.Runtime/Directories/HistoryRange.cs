@@ -1,5 +1,6 @@
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Paxos;
 using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Runtime.Directories;
@@ -14,13 +15,20 @@ internal readonly record struct HistoryRange(bool TooLate, IReadOnlyList<DoozerE
     public const int MaxBytes = 1 << 20;
     private const int PageRevisions = 128;
 
+    // Even after a change of the largest size, this reaches its previous value.
+    private const int ReadAheadBytes = 2 * MaxBytes;
+    private const int ReadAheadRevisions = 1024;
+
+    /// <summary>Gets why this node cannot read the range at present, or null.</summary>
+    public string? Problem { get; private init; }
+
     /// <summary>
     /// Reads a range of revisions, and stops early at the limit of events or bytes. It also stops when
     /// <paramref name="deadline"/> is canceled, so that a long scan reports its progress.
     /// </summary>
     public static async ValueTask<HistoryRange> ReadAsync(
         StateMachine machine, Revision from, Revision to, int limit, Func<string, bool> matches, TimeProvider time,
-        CancellationToken deadline)
+        CancellationToken deadline, OldValueReader? oldValues = null)
     {
         using var work = new SlowWorkLimiter(time);
         var events = new List<DoozerEvent>();
@@ -40,8 +48,13 @@ internal readonly record struct HistoryRange(bool TooLate, IReadOnlyList<DoozerE
             {
                 if (matches(path))
                 {
-                    if (machine.History.IsPurged(path, revision)
-                        || machine.History.Read(revision, 1).Events is not [var change])
+                    if (!machine.History.IsInMemory(revision)
+                        && await LoadAsync(oldValues, machine.History, revision, matches).ConfigureAwait(false) is { } problem)
+                    {
+                        return new(false, events, next) { Problem = events.Count == 0 ? problem : null };
+                    }
+
+                    if (machine.History.IsPurged(path, revision) || Find(machine.History, revision) is not { } change)
                     {
                         // The progress shows a reader which revision it lacks, so that it can skip exactly that one.
                         return new(next == from, events, next);
@@ -69,8 +82,12 @@ internal readonly record struct HistoryRange(bool TooLate, IReadOnlyList<DoozerE
     }
 
     /// <summary>Returns the status of a reply that was read starting at <paramref name="from"/>.</summary>
-    public ReadStatus StatusOf(StateMachine machine, Revision from) =>
-        TooLate ? StatusOf(machine, DoozerErrorCode.TooLate, TooLateDetail(machine, from)) : StatusOf(machine);
+    public ReadStatus StatusOf(StateMachine machine, Revision from) => this switch
+    {
+        { TooLate: true } => StatusOf(machine, DoozerErrorCode.TooLate, TooLateDetail(machine, from)),
+        { Problem: not null } => StatusOf(machine, DoozerErrorCode.Unavailable, Problem),
+        _ => StatusOf(machine),
+    };
 
     /// <summary>Returns the error message for a revision that is no longer in the history.</summary>
     public static string TooLateDetail(StateMachine machine, Revision from)
@@ -88,4 +105,33 @@ internal readonly record struct HistoryRange(bool TooLate, IReadOnlyList<DoozerE
     public static ReadStatus StatusOf(
         StateMachine? machine, DoozerErrorCode error = DoozerErrorCode.None, string? detail = null) =>
         new(error, detail, machine?.Current.Revision ?? default, machine?.Current.Position.Value ?? 0);
+
+    // Neither this nor Find throws, because a stream has already taken the range, and must learn how much of it was read.
+    private static async Task<string?> LoadAsync(
+        OldValueReader? oldValues, History history, Revision from, Func<string, bool> matches)
+    {
+        try
+        {
+            var load = oldValues?.LoadChangesAsync(history, from, ReadAheadRevisions, matches, ReadAheadBytes);
+            await (load ?? Task.CompletedTask).ConfigureAwait(false);
+            return null;
+        }
+        catch (DoozerUnavailableException slow)
+        {
+            return slow.Message;
+        }
+    }
+
+    private static DoozerEvent? Find(History history, Revision revision)
+    {
+        try
+        {
+            return history.Read(revision, 1).Events is [var change] ? change : null;
+        }
+        catch (DoozerTooLateException)
+        {
+            // A value has become unreadable, so the history is about to drop this revision.
+            return null;
+        }
+    }
 }

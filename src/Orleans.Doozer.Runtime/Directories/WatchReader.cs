@@ -102,7 +102,8 @@ internal sealed class WatchReader(ReplicaHost host, DirectoryTree tree, TimeProv
         using var canceled = cancellationToken.UnsafeRegister(
             static source => ((CancellationTokenSource)source!).Cancel(), deadline);
         var machine = await host.GetMachineAsync(cancellationToken);
-        var range = await HistoryRange.ReadAsync(machine, from, through, limit, path => glob.IsMatch(path), time, deadline.Token);
+        var range = await HistoryRange.ReadAsync(
+            machine, from, through, limit, path => glob.IsMatch(path), time, deadline.Token, host.OldValues);
         cancellationToken.ThrowIfCancellationRequested();
         return new(range.StatusOf(machine, from), [.. range.Events], range.Next);
     }

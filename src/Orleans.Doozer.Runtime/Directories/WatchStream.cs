@@ -355,7 +355,8 @@ internal sealed class WatchStream
         Revision from, Revision end, int limit, long changes, CancellationToken deadline)
     {
         var machine = await GetMachineAsync();
-        var range = await HistoryRange.ReadAsync(machine, from, new(end.Value - 1), limit, IsWatched, _time, deadline)
+        var range = await HistoryRange
+            .ReadAsync(machine, from, new(end.Value - 1), limit, IsWatched, _time, deadline, _host.OldValues)
             .ConfigureAwait(false);
         if (range.Next < end)
         {

@@ -69,8 +69,7 @@ internal sealed class DirectoryGrain(
 
     public void Dispose() => _forwarder?.Dispose();
 
-    public Task<Revision> Apply(ChangeBatch batch) =>
-        _state!.IsSlow ? ApplyWithPermitAsync(batch) : Task.FromResult(_state.Apply(batch));
+    public Task<Revision> Apply(ChangeBatch batch) => batch.Changes is null ? ApplyFromHistoryAsync(batch) : ApplyLoaded(batch);
 
     public Task<GetReply> Get(string name, DoozerRead read) => _forwarder?.UseLocal().Get(name, read)
         ?? Reads.GetAsync(new(DoozerPath.Combine(_path, name), read), CancellationToken.None);
@@ -107,6 +106,15 @@ internal sealed class DirectoryGrain(
         _state!.Use();
         return Task.CompletedTask;
     }
+
+    private async Task<Revision> ApplyFromHistoryAsync(ChangeBatch batch)
+    {
+        await _state!.LoadPageAsync(batch, _store.Host.OldValues);
+        return await ApplyLoaded(batch);
+    }
+
+    private Task<Revision> ApplyLoaded(ChangeBatch batch) =>
+        _state!.IsSlow ? ApplyWithPermitAsync(batch) : Task.FromResult(_state.Apply(batch));
 
     // The permits limit the threads that slow directories use together.
     private async Task<Revision> ApplyWithPermitAsync(ChangeBatch batch)

@@ -5,8 +5,8 @@ using Orleans.Doozer.KeyStore;
 namespace Orleans.Doozer.Runtime.Journal;
 
 /// <summary>
-/// Saves base snapshots, one at a time for each store. A pool thread encodes each chunk while the previous one is written, so at
-/// most two chunks are in memory and the journal's thread never encodes one.
+/// Saves base snapshots, one at a time for each store. Each chunk is encoded while the previous one is written, so at most two
+/// chunks are in memory. The encoder may read old values from the disk, so it uses neither the pool nor the journal's thread.
 /// </summary>
 internal sealed class SnapshotSaver(JournalWriter writer)
 {
@@ -84,15 +84,14 @@ internal sealed class SnapshotSaver(JournalWriter writer)
         try
         {
             var count = 0;
-            foreach (var chunk in chunks)
+            using var encoder = chunks.GetEnumerator();
+            while (await BlockingWork.RunAsync(encoder.MoveNext))
             {
+                var chunk = encoder.Current;
                 await written;
                 cancellationToken.ThrowIfCancellationRequested();
                 var number = count++;
                 written = writer.WritePieceAsync(storage => storage.WriteChunk(store, generation, number, slot, chunk));
-
-                // If the disk is faster than the encoder, nothing else makes this loop release its thread.
-                await Task.Yield();
             }
 
             await written;

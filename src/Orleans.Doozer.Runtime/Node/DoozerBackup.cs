@@ -1,9 +1,7 @@
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Options;
-using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Operations.Backups;
 using Orleans.Doozer.Runtime;
-using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer;
 
@@ -25,37 +23,30 @@ public sealed class DoozerBackup(IStoreNodes stores, IOptions<DoozerOptions> opt
         Stream destination, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(destination);
-        var views = new OrderedDictionary<string, StoreView>(StringComparer.Ordinal);
+        var revisions = new Dictionary<string, Revision>(StringComparer.Ordinal);
+        var backups = new OrderedDictionary<string, IAsyncEnumerable<byte[]>>(StringComparer.Ordinal);
         foreach (var store in options.Value.Stores)
         {
-            views[store] = await stores.Get(store).ReadAsync(DoozerRead.Linearizable, cancellationToken);
+            var view = await stores.Get(store).ReadAsync(DoozerRead.Linearizable, cancellationToken);
+            revisions[store] = view.Revision;
+            backups[store] = stores.Get(store).EncodeBackup(view, Glob.Everything, withVersions: true);
         }
 
         await BackupArchive.WriteAsync(
-            views.Keys,
+            backups.Keys,
             store => BackupOrigin.RecordAsync(
-                EncodeAsync(stores.Get(store), views[store], cancellationToken),
-                () => Task.FromResult(stores.Get(store).Status.ClusterId)),
+                ReadAsync(backups[store], cancellationToken), () => Task.FromResult(stores.Get(store).Status.ClusterId)),
             bytes => destination.WriteAsync(bytes, cancellationToken).AsTask());
         await destination.FlushAsync(cancellationToken);
-        return views.ToDictionary(view => view.Key, view => view.Value.Revision, StringComparer.Ordinal);
+        return revisions;
     }
 
-    private static async IAsyncEnumerable<ReadOnlyMemory<byte>> EncodeAsync(
-        IStoreNode store, StoreView view, [EnumeratorCancellation] CancellationToken cancellationToken)
+    private static async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(
+        IAsyncEnumerable<byte[]> chunks, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        using var chunks = store.EncodeBackup(view, Glob.Everything, withVersions: true).GetEnumerator();
-        while (await MoveNextAsync(chunks, cancellationToken))
+        await foreach (var chunk in chunks.WithCancellation(cancellationToken))
         {
-            yield return chunks.Current;
+            yield return chunk;
         }
-    }
-
-    // The limiter is held for one chunk at a time, so that a slow destination does not delay the node's other scans.
-    private static async Task<bool> MoveNextAsync(IEnumerator<byte[]> chunks, CancellationToken cancellationToken)
-    {
-        using var work = new SlowWorkLimiter();
-        await work.YieldAsync(cancellationToken);
-        return chunks.MoveNext();
     }
 }

@@ -32,6 +32,8 @@ internal sealed class ReplicaHost : IAsyncDisposable
         services.Memory.Track(() => Holder.Replica?.Machine);
         ProtocolTap = new ProtocolTap(services.Time);
         Reads = new ReadGate(this, services);
+        OldValueMover = new(this, services);
+        OldValues = new(OldValueMover, services);
         Holder.Load(persisted, snapshot);
         services.Journal.OnDamaged(store, damage => PostWhenOpen((replica, _, _) => replica.OnDamaged(damage)));
     }
@@ -61,6 +63,10 @@ internal sealed class ReplicaHost : IAsyncDisposable
     public ReplicaHolder Holder { get; }
 
     public ChecksumGuard Checksum { get; }
+
+    public OldValueMover OldValueMover { get; }
+
+    public OldValueReader OldValues { get; }
 
     /// <summary>Gets the runner of the open replica, or null between activations and after a fault.</summary>
     public ReplicaRunner? Runner => _fault is null ? Holder.Runner : null;
@@ -290,10 +296,11 @@ internal sealed class ReplicaHost : IAsyncDisposable
     /// <summary>Closes the replica permanently. Requests that wait for a leader fail, and the state stays readable.</summary>
     public void ShutDown() => _ = _stopping.CancelAsync();
 
-    public ValueTask DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         ShutDown();
-        return Holder.DisposeAsync();
+        await Holder.DisposeAsync().ConfigureAwait(false);
+        await OldValueMover.DisposeAsync().ConfigureAwait(false);
     }
 
     private async Task<Message[]> VoteAsync(NodeId from, Accept[] accepts)

@@ -61,6 +61,7 @@ internal sealed class ReplicaPublisher(ReplicaHost host, ReplicaServices service
     {
         _earlierRepairs = Repair.Count;
         StateChanged?.Invoke();
+        host.OldValueMover.OnStateChanged();
     }
 
     /// <summary>Notifies the waiting readers and the directories of a new state.</summary>
@@ -68,6 +69,7 @@ internal sealed class ReplicaPublisher(ReplicaHost host, ReplicaServices service
     {
         Interlocked.Exchange(ref _applied, NewSignal()).TrySetResult();
         StateChanged?.Invoke();
+        host.OldValueMover.OnStateChanged();
     }
 
     /// <summary>Completes <see cref="NextApplied"/> so that its waiters notice that the node has stopped.</summary>

@@ -185,6 +185,7 @@ internal sealed class SnapshotTransfer(ReplicaHost host, ReplicaRunner runner, R
 
     private async Task SaveAsync(CapturedState state, IReadOnlyList<ConfigurationChange> configurations)
     {
+        using var retention = host.OldValueMover.Retain();
         var chunks = SnapshotCodec.Encode(state, configurations, ChunkBytes, drift => host.Checksum.Verify(state.View, drift));
         await services.Journal.SaveSnapshotAsync(host.Store, state.Slot, chunks, host.Stopping);
         StoreLogMessages.SnapshotSaved(services.Logger, host.Store, state.Slot);

@@ -83,8 +83,8 @@ public interface IStoreNode
     internal Revision? FindLastPurged(string scope, Revision from);
 
     /// <summary>Lazily encodes a backup of a view that this node has returned, and verifies its checksum.</summary>
-    internal IEnumerable<byte[]> EncodeBackup(StoreView view, Glob glob, bool withVersions) =>
-        Backup.Encode(view, glob, withVersions);
+    /// <remarks>From this call on, the view's values stay readable, however far the history moves on.</remarks>
+    internal IAsyncEnumerable<byte[]> EncodeBackup(StoreView view, Glob glob, bool withVersions);
 
     /// <summary>Submits an authorized write of an access token, within the token's rate and quota.</summary>
     internal Task<WriteReply> WriteAsTokenAsync(string token, WriteRequest request);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
@@ -142,8 +143,24 @@ internal sealed class StoreRequests(ReplicaHost host, StoreWatches watches, Repl
 
     public Task<LeaseReply> RequestLeasesAsync(string? token, LeaseRequest request) => _leases.SendAsync(token, request);
 
-    public IEnumerable<byte[]> EncodeBackup(StoreView view, Glob glob, bool withVersions) =>
-        Backup.Encode(view, glob, withVersions, drift => host.Checksum.Verify(view, drift));
+    public IAsyncEnumerable<byte[]> EncodeBackup(StoreView view, Glob glob, bool withVersions)
+    {
+        var mover = host.OldValueMover;
+        return EncodeAsync(mover.Retain(), CancellationToken.None);
+
+        async IAsyncEnumerable<byte[]> EncodeAsync(IDisposable retention, [EnumeratorCancellation] CancellationToken stop)
+        {
+            using var retained = retention;
+            using var chunks = await mover.RunAsync(Start, stop).ConfigureAwait(false);
+            while (await mover.RunAsync(chunks.MoveNext, stop).ConfigureAwait(false))
+            {
+                yield return chunks.Current;
+            }
+        }
+
+        IEnumerator<byte[]> Start() =>
+            Backup.Encode(view, glob, withVersions, drift => host.Checksum.Verify(view, drift)).GetEnumerator();
+    }
 
     public ValueTask<bool> HasRoomAsync(DoozerTransaction transaction, long bytes) => _admission.HasRoomAsync(transaction, bytes);
 
@@ -197,7 +214,7 @@ internal sealed class StoreRequests(ReplicaHost host, StoreWatches watches, Repl
                 $"cannot read {scope} at revision {at}, because old values were purged; use revision {purged} or a later one");
         }
 
-        if (Machine.History.TryGetView(at, out var view))
+        if (await FindViewAsync(at, [scope]) is { } view)
         {
             return view;
         }
@@ -207,6 +224,29 @@ internal sealed class StoreRequests(ReplicaHost host, StoreWatches watches, Repl
             ? await _versions.ReadAsync(versions, scope, at, cancellationToken)
             : throw new DoozerTooLateException(
                 $"revision {at} is no longer in the history, which starts at revision {Machine.History.Oldest}");
+    }
+
+    /// <summary>Returns a past state with its values at and below some paths in memory, or null if it is not retained.</summary>
+    private async ValueTask<StoreView?> FindViewAsync(Revision revision, string[] scopes)
+    {
+        var history = Machine.History;
+        if (!history.TryGetView(revision, out var view))
+        {
+            return null;
+        }
+
+        if (revision >= host.OldValueMover.MovedThrough)
+        {
+            return view;
+        }
+
+        foreach (var scope in scopes)
+        {
+            await host.OldValues.LoadStateAsync(history, view, scope).ConfigureAwait(false);
+        }
+
+        // A load that has failed has shortened the history.
+        return history.TryGetView(revision, out view) ? view : null;
     }
 
     private async Task WaitToReadAsync(Revision revision, CancellationToken cancellationToken)
@@ -269,8 +309,16 @@ internal sealed class StoreRequests(ReplicaHost host, StoreWatches watches, Repl
 
         var machine = await host.GetMachineAsync(cancellationToken).ConfigureAwait(false);
         var isPurged = Array.Exists(paths, path => machine.History.IsPurged(path, revision.Next));
-        return !isPurged && machine.History.TryGetView(revision, out var view)
-            ? Array.ConvertAll(paths, path => new DoozerFound(path, view.Stat(path), view.Get(path).Value))
-            : null;
+        try
+        {
+            return !isPurged && await FindViewAsync(revision, paths).ConfigureAwait(false) is { } view
+                ? Array.ConvertAll(paths, path => new DoozerFound(path, view.Stat(path), view.Get(path).Value))
+                : null;
+        }
+        catch (DoozerException exception) when (exception is DoozerUnavailableException or DoozerTooLateException)
+        {
+            // The transaction was applied, so a slow or failing disk must not make it look rejected.
+            return null;
+        }
     }
 }

@@ -45,7 +45,7 @@ internal sealed class ServedStores(TestReplica replica, WriteFaults writes) : IS
 
         public RequestId NewRequestId() => store.NewRequestId();
 
-        public IEnumerable<byte[]> EncodeBackup(StoreView view, Glob glob, bool withVersions) =>
+        public IAsyncEnumerable<byte[]> EncodeBackup(StoreView view, Glob glob, bool withVersions) =>
             store.EncodeBackup(view, glob, withVersions);
 
         public ValueTask<bool> HasRoomAsync(DoozerTransaction transaction, long bytes) => store.HasRoomAsync(transaction, bytes);

@@ -26,7 +26,7 @@ public sealed class CapacityAdmissionTests
         Assert.InRange(_store.Current.VersionBytes, 850_000, Memory.MaxDataBytes);
 
         Assert.True(TryWrite(Write("/large", 500_000)));
-        Assert.InRange(Fill(i => Write($"/data/{i}", 1000)), 450, 500);
+        Assert.InRange(Fill(i => Write($"/data/{i}", 1000)), 420, 470);
         Assert.InRange(_store.Current.VersionBytes, Memory.VersionFloorBytes - 4000, Memory.VersionFloorBytes + 2000);
         Assert.Equal(2, new StoreVersions(_store.Current).ChangesIn("/flags").Count());
         Assert.Null(_admission.PlanVersionLimit(_store.Current, Memory, CapacityShare.Unlimited));

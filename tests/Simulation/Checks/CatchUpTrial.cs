@@ -29,8 +29,8 @@ internal sealed class CatchUpTrial(World world, DeterministicRandom random)
         var peers = Live().Where(other => other != node).ToList();
         var from = node.HasState ? node.Replica!.Applied : peers.Min(peer => peer.Disk.SnapshotSlot);
 
-        // A purge replaces the whole log, however long the history is.
-        var needsSnapshot = !node.HasState || options.History < 1_000 || world.HasPurges;
+        // The snapshot after a purge or a lost value replaces the whole log, however long the history is.
+        var needsSnapshot = !node.HasState || options.History < 1_000 || world.HasPurges || world.HasLostOldValues;
         var snapshotBytes = needsSnapshot ? world.Checker.Current.SizeBytes + (50L * options.Requests) + options.FetchBytes : 0;
         var gapBytes = snapshotBytes + world.Checker.LogBytesAfter(from) + (SparePages * options.FetchBytes);
         var sentBefore = world.Network.Links.PayloadTo(node.Index);

@@ -25,7 +25,7 @@ internal sealed class Watcher
         var node = _random.Pick(_world.Nodes);
         if (node.HasState && !node.Frozen)
         {
-            ReadPage(node);
+            node.TryReadOld(() => ReadPage(node));
         }
 
         _world.Queue.After(_random.Between(5_000, 100_000), Poll);

@@ -38,6 +38,7 @@ internal sealed partial class SimNode
         _mangler = new(world, this);
         _leaps = new DeterministicRandom(world.Seed + ((ulong)index << 32));
         _watchRandom = new DeterministicRandom(~world.Seed + ((ulong)index << 32));
+        _archiveRandom = new DeterministicRandom((3 * world.Seed) + ((ulong)index << 40));
         Format = world.Options.Upgrades ? StoreFormat.LowestWritten : StoreFormat.Newest;
         _clockBaseMs = random.Between(0, 1_000_000);
         _clockPermille = random.Between(world.Options.SlowestClockPermille, world.Options.FastestClockPermille);
@@ -117,6 +118,7 @@ internal sealed partial class SimNode
         }
 
         StartWatches();
+        StartArchive();
         _wallAtStartMs = WallMs;
         (_driver, _isStepOpen) = (new ReplicaDriver(Id, Replica, this), false);
         _world.Trace.Add("start", Index, detail: Replica.Applied.Value);
@@ -448,6 +450,7 @@ internal sealed partial class SimNode
                 _shown.Clear();
                 CompleteForwarded();
                 DeliverToWatches();
+                MoveOldValues();
             }
             catch (NewerStoreException problem)
             {

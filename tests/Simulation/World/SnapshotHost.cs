@@ -38,8 +38,10 @@ internal sealed class SnapshotHost(World world, SimNode node, DeterministicRando
         }
 
         var encoded = SnapshotCodec.Encode(state, configurations, EncodedChunkBytes);
+        var endRetention = node.RetainOldValues();
         node.RunLater(random.Between(100, 20_000 + world.Options.SyncMaxUs), () =>
         {
+            endRetention();
             if (slot < node.Disk.SnapshotSlot || node.Disk.Full || (world.Options.SnapshotFailures && !world.Network.Calm && random.Chance(300)))
             {
                 world.Trace.Add("save-fail", node.Index, detail: slot.Value);
@@ -54,7 +56,12 @@ internal sealed class SnapshotHost(World world, SimNode node, DeterministicRando
                 return;
             }
 
-            node.Disk.SaveSnapshot(slot, [.. encoded]);
+            if (!node.TryReadOld(() => node.Disk.SaveSnapshot(slot, [.. encoded])))
+            {
+                node.Replica!.SnapshotFailed();
+                return;
+            }
+
             if (world.DiesAt(node, "snapshot saved"))
             {
                 return;

@@ -44,6 +44,12 @@ internal sealed class World
     public bool HasPurges =>
         !Options.Mistakes && (InjectedBug == InjectedBug.ErasureNotResumed || (InjectedBug == InjectedBug.None && Seed % 3 == 2));
 
+    /// <summary>Gets whether old values leave memory. Only runs with limited resources have values that are large enough.</summary>
+    public bool HasOldValueFiles => Options.HasLimitedResources && InjectedBug == InjectedBug.None;
+
+    /// <summary>Gets or sets whether a read of an old value has failed on any node.</summary>
+    public bool HasLostOldValues { get; set; }
+
     /// <summary>Gets whether the nodes start from an <see cref="OldLog"/>, in a store whose members have recorded no format.</summary>
     public bool HasOldLog => Options.Upgrades && Seed % 2 == 0;
 

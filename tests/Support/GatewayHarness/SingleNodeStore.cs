@@ -136,7 +136,7 @@ internal sealed class SingleNodeStore : IStoreNode, IStoreNodes, IStoreInspector
     public async Task<WriteReply> WriteAsTokenAsync(string token, WriteRequest request) =>
         await InterceptAsync(request) ?? await _store.Node.WriteAsTokenAsync(token, request);
 
-    public IEnumerable<byte[]> EncodeBackup(StoreView view, Glob glob, bool withVersions) =>
+    public IAsyncEnumerable<byte[]> EncodeBackup(StoreView view, Glob glob, bool withVersions) =>
         _store.Node.EncodeBackup(view, glob, withVersions);
 
     public Revision? FindLastPurged(string scope, Revision from) => _store.Node.FindLastPurged(scope, from);

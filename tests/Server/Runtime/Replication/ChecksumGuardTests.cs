@@ -132,5 +132,6 @@ public sealed class ChecksumGuardTests : IAsyncLifetime
         SpinWait.SpinUntil(() => _store.Host.Machine?.Owns(old) == false && _store.Host.Runner is not null, TestTimes.Hang));
 
     private string BackUp(StoreView view) =>
-        SnapshotCodec.Decode(_store.Node.EncodeBackup(view, Glob.Everything, withVersions: true)).View.GetEntry("/file")!.Text;
+        SnapshotCodec.Decode(_store.Node.EncodeBackup(view, Glob.Everything, withVersions: true).ToBlockingEnumerable())
+            .View.GetEntry("/file")!.Text;
 }
