@@ -372,7 +372,7 @@ internal sealed class DoozerGrainStorage(
                 $"The state '{stateName}' of grain {grainId} cannot be read from {file.Path} at revision {file.Revision}",
                 "If a class was renamed or moved, map its stored name with a SerializationBinder, as 'Change a state class' in "
                     + "the providers reference shows; [Alias] does not apply to JSON. Otherwise, check that the classes match "
-                    + "the value and have [GenerateSerializer], or correct the file or roll it back.");
+                    + $"the value and have [GenerateSerializer]. If the value is damaged, {StateRepair.Describe(file)}.");
         }
     }
 

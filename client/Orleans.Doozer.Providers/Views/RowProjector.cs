@@ -66,8 +66,7 @@ internal sealed class RowProjector(
                 ? $"revision {file.Revision} cannot be deserialized: {Describe(exception)}"
                 : $"the function that was registered for it threw {Describe(exception)}";
             return new(name, Problem: $"{failure}. If a build has changed the state's class, see 'Change a state class' in the "
-                + "providers reference. Otherwise, find a good revision with 'doozer log PATH', and run 'doozer rollback PATH "
-                + "--to REVISION'");
+                + $"providers reference. Otherwise, {StateRepair.Describe(file)}");
         }
 
         string Describe(Exception cause) => ValueCodec.IsEncrypted(file.Value.Span)

@@ -100,7 +100,9 @@ public sealed class StateViewTests : IsolatedStoreTest
         await silo.WriteAsync("bad", "2");
         var intact = (await Store.Client.GetAsync(silo.PathOf("bad")))!;
 
-        await Store.Client.SetAsync(intact.Path, "{ not JSON", Revision.Clobber);
+        await Store.Client.CreateAsync(silo.PathOf("later"), intact.Value);
+        await Store.Client.Transaction().Delete(silo.PathOf("later")).CommitAsync();
+        var damage = await Store.Client.SetAsync(intact.Path, "{ not JSON", Revision.Clobber);
 
         Assert.Contains("namedstate/bad", (await Assert.ThrowsAsync<OrleansException>(() => silo.View().FindAsync("1"))).Message);
         Assert.Contains("namedstate/bad", (await Assert.ThrowsAsync<OrleansException>(() => silo.WriteAsync("new", "3"))).Message);
@@ -109,7 +111,7 @@ public sealed class StateViewTests : IsolatedStoreTest
         var health = await silo.CheckAsync();
         await Store.Client.Transaction().Delete(silo.PathOf("worse")).CommitAsync();
         Assert.Equal(HealthStatus.Degraded, health.Status);
-        Assert.Contains(intact.Path, health.Description);
+        Assert.Contains($"doozer rollback {intact.Path} --to {damage.Value - 1}", health.Description);
         Assert.Contains("namedstate/worse", health.Description);
         await Assert.ThrowsAsync<OrleansException>(silo.IdsAsync);
         Assert.Contains(("doozer.view.unreadable", 1), Observe());
