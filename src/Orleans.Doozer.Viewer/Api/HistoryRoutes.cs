@@ -120,10 +120,15 @@ internal sealed class HistoryRoutes(
     }
 
     private async Task<IResult> EventsAsync(
-        HttpContext context, string? glob, long? from, int? limit, double? wait, bool? newest, bool? ignoreCase)
+        HttpContext context, string? glob, long? from, int? limit, double? wait, bool? newest, bool? ignoreCase, string? text)
     {
         var serving = node.Require(context);
-        var search = new PathSearch(StoreReader.RequireGlob(glob ?? Glob.Everything.Pattern), ignoreCase == true);
+        if (text is null)
+        {
+            glob ??= Glob.Everything.Pattern;
+        }
+
+        var search = PathSearch.Parse(glob, ignoreCase, text);
         var pattern = search.Candidates;
         var limitedTo = context.RequireSearch(pattern);
         var count = StoreReader.RequireLimit(limit, EventsPage, EventsMax);

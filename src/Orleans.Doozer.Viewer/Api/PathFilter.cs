@@ -4,10 +4,9 @@ namespace Orleans.Doozer.Viewer.Api;
 
 /// <summary>The globs that the text of the web UI's filter can stand for. The page itself knows no layout.</summary>
 /// <param name="Literal">The glob of the paths that contain the text, if a path can.</param>
-/// <param name="Escaped">The glob of the paths that contain the escaped text, unless it is too long.</param>
 /// <param name="Grain">The globs of the states and reminders of the grain with this ID.</param>
 /// <param name="IntegerId">The grain's ID if the text has its integer key in another form.</param>
-internal sealed record PathFilter(string? Literal, string? Escaped, IReadOnlyList<string> Grain, string? IntegerId)
+internal sealed record PathFilter(string? Literal, IReadOnlyList<string> Grain, string? IntegerId)
 {
     /// <exception cref="ViewerException">The text is empty.</exception>
     public static PathFilter Of(string? text)
@@ -17,11 +16,8 @@ internal sealed record PathFilter(string? Literal, string? Escaped, IReadOnlyLis
             throw ViewerException.BadRequest("the text is empty; give a grain's ID or a part of a path");
         }
 
-        var escaped = DoozerPath.Escape(text)
-            .Replace(DoozerPath.Escape("*"), "*", StringComparison.Ordinal)
-            .Replace(DoozerPath.Escape("?"), "?", StringComparison.Ordinal);
         var grain = GrainQuery.Parse(text);
-        return new(Containing(text), Containing(escaped), grain?.Globs ?? [], grain?.AsInteger?.Id);
+        return new(Containing(text), grain?.Globs ?? [], grain?.AsInteger?.Id);
     }
 
     private static string? Containing(string part) => Glob.TryParse($"/**{part}**", out var glob) ? glob.Pattern : null;

@@ -52,10 +52,10 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
 
     private async Task<IResult> FindAsync(
         HttpContext context, string? glob, string? after, int? limit, long? revision, bool? values, int? valueBytes,
-        bool? ignoreCase)
+        bool? ignoreCase, string? text)
     {
         var serving = node.Require(context);
-        var pattern = new PathSearch(StoreReader.RequireGlob(glob), ignoreCase == true);
+        var pattern = PathSearch.Parse(glob, ignoreCase, text);
         var token = context.RequireSearch(pattern.Candidates);
         var view = await ReadAsync(context, serving, pattern.Candidates.Scope, revision);
         var count = StoreReader.RequireLimit(limit, PageEntries, PageEntriesMax);

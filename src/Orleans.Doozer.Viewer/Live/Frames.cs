@@ -7,7 +7,7 @@ namespace Orleans.Doozer.Viewer.Live;
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Skip)]
 internal sealed record PageMessage(
     string? Type, string? Id, string? Glob, long? From, string? Mode, string[]? Directories, string[]? On, bool? Values,
-    bool? IgnoreCase);
+    bool? IgnoreCase, string? Text);
 
 internal sealed record StateFrame(string Type, string State, long Revision, long OldestRevision, long Behind);
 

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Viewer.Access;
+using Orleans.Doozer.Viewer.Api;
 
 namespace Orleans.Doozer.Viewer.Live;
 
@@ -113,13 +114,14 @@ internal sealed class Subscriptions(ServingNode serving, Principal? token, TimeP
             return Error(id, "badRequest", "the mode must be all or latest");
         }
 
-        if (!Glob.TryParse(message.Glob, out var glob))
+        PathSearch search;
+        try
         {
-            return Error(
-                id,
-                "badPath",
-                Glob.DescribeNames(message.Glob ?? "")
-                ?? "invalid glob; use a path in which ? matches one character, * any characters except /, and ** any characters");
+            search = PathSearch.Parse(message.Glob, message.IgnoreCase, message.Text);
+        }
+        catch (ViewerException refusal)
+        {
+            return Error(id, refusal.Code, refusal.Message);
         }
 
         lock (_lock)
@@ -130,7 +132,7 @@ internal sealed class Subscriptions(ServingNode serving, Principal? token, TimeP
             }
 
             var next = message.From is { } from ? new Revision(Math.Max(from, 1)) : NextRevision;
-            var cursor = new HistoryCursor(serving, new(glob, message.IgnoreCase == true), token, next, time);
+            var cursor = new HistoryCursor(serving, search, token, next, time);
             _watches[id] = new WatchSource(serving, cursor, id, isLatestOnly: message.Mode == "latest");
         }
 

@@ -36,7 +36,7 @@ export class Http {
 
     /**
      * @param {string} route
-     * @param {Record<string, string | number | null | undefined>} [parameters] null and undefined are left out
+     * @param {Record<string, string | number | boolean | null | undefined>} [parameters] null and undefined are left out
      * @param {AbortSignal} [signal]
      * @returns {Promise<any>}
      */

@@ -6,6 +6,7 @@ import { ApiError } from './http.js';
 import { Socket } from './socket.js';
 
 /**
+ * @typedef {import('../lib/paths.js').Search} Search
  * @typedef {import('../types.js').TreeFrame} TreeFrame
  * @typedef {import('../types.js').EventsFrame} EventsFrame
  *
@@ -28,7 +29,7 @@ const UNDER_WAY_MS = 5000;
 export class Live {
     /** @type {Signal<Status>} */
     status = new Signal(/** @type {Status} */ ({ phase: 'connecting', behind: 0 }));
-    /** @type {Map<string, { glob: string, ignoreCase?: boolean, mode: string, next: number | undefined, handler: WatchHandler }>} */
+    /** @type {Map<string, { search: Search, mode: string, next: number | undefined, handler: WatchHandler }>} */
     #watches = new Map();
     /** @type {Map<string, Set<(frame: any) => void>>} */
     #feeds = new Map();
@@ -91,14 +92,14 @@ export class Live {
 
     /**
      * @param {string} name
-     * @param {{ glob: string, ignoreCase?: boolean, from: number, mode: 'all' | 'latest' }} what
+     * @param {Search & { from: number, mode: 'all' | 'latest' }} what
      * @param {WatchHandler} handler
      * @returns {() => void} ends it
      */
-    watch(name, { glob, ignoreCase, from, mode }, handler) {
+    watch(name, { from, mode, ...search }, handler) {
         // A number in the id, so that a frame of an ended watch is never taken for one of its successor.
         const id = `${name}-${++this.#watchNumber}`;
-        const watch = { glob, ignoreCase, mode, next: from, handler };
+        const watch = { search, mode, next: from, handler };
         this.#watches.set(id, watch);
         this.#sendWatch(id);
         return () => {
@@ -152,7 +153,7 @@ export class Live {
     #sendWatch(id) {
         const watch = this.#watches.get(id);
         if (watch) {
-            this.socket.send({ type: 'watch', id, glob: watch.glob, ignoreCase: watch.ignoreCase, from: watch.next, mode: watch.mode });
+            this.socket.send({ type: 'watch', id, ...watch.search, from: watch.next, mode: watch.mode });
         }
     }
 

@@ -4,6 +4,7 @@
 import { h, set, setText } from './dom.js';
 import { integer } from './format.js';
 import { icon } from './icons.js';
+import { fromVisible } from './visible.js';
 
 const PAGE_ENTRIES = 100;
 
@@ -43,7 +44,7 @@ export class ListFilter {
 
     /** @returns {string} */
     get search() {
-        return this.#search.value.trim();
+        return fromVisible(this.#search.value.trim());
     }
 
     /** @returns {boolean} */

@@ -54,22 +54,7 @@ export function compareWalk(left, right) {
 /** @param {string} path */
 export const isPath = (path) => path === ROOT || /^(\/[A-Za-z0-9.\-_:@+=,~%]+)+$/.test(path);
 
-/** @typedef {{ glob: string, ignoreCase: boolean }} Search */
-
-/**
- * Translates a filter's text. It matches any part of a path, or its start if it begins with a slash, in any letter case. A path
- * with wildcards is used as it is.
- * @param {string} text
- * @returns {Search}
- */
-export function searchOf(text) {
-    if (!text.startsWith('/')) {
-        return { glob: `/**${text}**`, ignoreCase: true };
-    }
-    const isGlob = /[*?]/.test(text);
-    const glob = isGlob && !text.endsWith('/') ? text : `${text}**`;
-    return { glob, ignoreCase: !isGlob };
-}
+/** @typedef {{ glob: string, ignoreCase?: boolean } | { text: string }} Search The parameters of a request or a watch. */
 
 /** @type {Record<string, string>} */
 const WILDCARDS = { '**': '.*', '*': '[^/]*', '?': '[^/]' };

@@ -2,25 +2,63 @@
 // Shows the names that DoozerPath.Escape has produced, such as cart%2Fk7, as the text that they stand for.
 
 import { h } from './dom.js';
-import { visible } from './visible.js';
+import { visibleName } from './visible.js';
 
-/** A name that was too long ends with a hash. Its start can end inside an escape. */
-const SHORTENED = /(?:%[0-9A-F]?)?%~([0-9a-f]{8})[0-9a-f]{56}$/;
-const ESCAPES = /(?:%[0-9A-F]{2})+/g;
-const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
+// The node's PathText.cs repeats these rules, so that a filter finds what is displayed.
 
-/** @param {string} escapes */
-function decode(escapes) {
-    const text = decoder.decode(Uint8Array.from(escapes.slice(1).split('%'), (digits) => parseInt(digits, 16)));
+/** A name that was too long ends with a hash. */
+const SHORTENED = /^(.*)%~(.{8}).{56}$/;
 
-    // A row has one line, so these characters stay escaped.
-    return text.replace(/[\n\t]/g, (character) => encodeURIComponent(character));
+/** The length of one character's escapes, at most. */
+const ESCAPES_MAX = 12;
+
+/** An escape that DoozerPath.Escape never writes: one in lowercase, or one of a character that a name may contain. */
+const FOREIGN_ESCAPE = /%(?:[a-f].|.[a-f]|2[B-E]|3[0-9AD]|4.|5[0-9AF]|6[1-9A-F]|7[0-9AE])/;
+
+/**
+ * Returns the text whose escaped form is the name, or null if there is none. Otherwise, two names could have the same text.
+ * @param {string} name
+ * @returns {string | null}
+ */
+function unescapeName(name) {
+    if (FOREIGN_ESCAPE.test(name)) {
+        return null;
+    }
+    try {
+        return decodeURIComponent(name);
+    } catch (error) {
+        if (error instanceof URIError) {
+            return null;
+        }
+        throw error;
+    }
+}
+
+/**
+ * @param {string} name
+ * @returns {string}
+ */
+function display(name) {
+    const shortened = SHORTENED.exec(name);
+    if (!shortened) {
+        return unescapeName(name) ?? name;
+    }
+
+    // The start of a shortened name can end inside a character's escapes.
+    const [, start, hash] = shortened;
+    for (let end = start.length; end >= Math.max(0, start.length - ESCAPES_MAX); end--) {
+        const text = unescapeName(start.slice(0, end));
+        if (text !== null) {
+            return `${text}…${hash}`;
+        }
+    }
+    return name;
 }
 
 /** @param {string} name */
 function renderName(name) {
-    const text = name.replace(SHORTENED, '…$1').replace(ESCAPES, decode);
-    return text === name ? visible(name) : h('span', { class: 'unescaped' }, visible(text));
+    const text = display(name);
+    return text === name ? visibleName(name) : h('span', { class: 'unescaped' }, visibleName(text));
 }
 
 /**

@@ -1,30 +1,33 @@
 // @ts-check
-// Translates the text of the tree's filter into globs. The node supplies them, because it knows where a grain's files are.
+// Translates the text of the tree's filter into searches. The node supplies the globs, because it knows where a grain's files are.
 
-import { searchOf } from '../lib/paths.js';
+import { fromVisible } from '../lib/visible.js';
 
 /**
  * @typedef {import('../api/http.js').Http} Http
- * @typedef {{ literal?: string, escaped?: string, grain: string[], integerId?: string }} PathFilter
+ * @typedef {{ literal?: string, grain: string[], integerId?: string }} PathFilter
  * @typedef {import('../lib/paths.js').Search} Search
  */
 
 /**
- * The ID of an existing grain selects that grain, so that cart/7 does not also list cart/70. Other text matches any part of a path,
- * or its start if it begins with a slash, in any letter case. A glob with wildcards is used as it is.
+ * The ID of an existing grain selects that grain, so that cart/7 does not also list cart/70. The node matches any other text.
  * @param {Http} http
- * @param {string} text
+ * @param {string} typed
  * @param {number | null} revision null for the latest
  * @param {AbortSignal} signal
  * @returns {Promise<{ globs: Search[], hint: string }>}
  */
-export async function resolveFilter(http, text, revision, signal) {
+export async function resolveFilter(http, typed, revision, signal) {
+    const text = fromVisible(typed);
+
+    /** @type {Search[]} */
+    let globs = [{ text }];
     if (text.startsWith('/')) {
-        return { globs: [searchOf(text)], hint: '' };
+        return { globs, hint: '' };
     }
 
-    /** @type {(typed: string) => Promise<PathFilter>} */
-    const translate = (typed) => http.get('/api/filter', { text: typed }, signal);
+    /** @type {(id: string) => Promise<PathFilter>} */
+    const translate = (id) => http.get('/api/filter', { text: id }, signal);
 
     /** @param {PathFilter} candidate */
     async function isGrain(candidate) {
@@ -33,8 +36,12 @@ export async function resolveFilter(http, text, revision, signal) {
     }
 
     const filter = await translate(text);
-    const encoded = await isGrain(filter) ? filter.grain : [filter.escaped];
-    const globs = [...new Set([...encoded, filter.literal])].flatMap((glob) => (glob ? { glob, ignoreCase: !filter.grain.includes(glob) } : []));
+    if (await isGrain(filter)) {
+        globs = filter.grain.map((glob) => ({ glob }));
+        if (filter.literal) {
+            globs.push({ glob: filter.literal, ignoreCase: true });
+        }
+    }
     if (filter.integerId && await isGrain(await translate(filter.integerId))) {
         return { globs, hint: `IDs are hexadecimal: the grain with this integer key is ${filter.integerId}` };
     }

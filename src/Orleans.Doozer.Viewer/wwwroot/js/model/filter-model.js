@@ -99,7 +99,6 @@ export class FilterModel {
             const length = this.files.length;
             if (this.#globs === null) {
                 ({ globs: this.#globs, hint: this.hint } = await resolveFilter(this.http, this.text, this.revision, signal));
-                this.more = this.#globs.length > 0;
             }
             while (this.more && this.files.length < length + PAGE) {
                 await this.#loadPage(this.#globs, signal);
@@ -132,9 +131,8 @@ export class FilterModel {
     async #loadPage(globs, signal) {
         // Pages of one list belong together: all are of one revision. What changed since then is in the list already, and a page
         // is not taken over it (see #merge).
-        const { glob, ignoreCase } = globs[this.#current];
         const answer = await this.http.get('/api/find', {
-            glob, ignoreCase: String(ignoreCase), limit: PAGE, after: this.#after || null, revision: this.revision ?? (this.#at || null), values: 'true',
+            ...globs[this.#current], limit: PAGE, after: this.#after || null, revision: this.revision ?? (this.#at || null), values: 'true',
         }, signal);
         this.#at = answer.at;
         if (!answer.more) {

@@ -106,8 +106,7 @@ export class EventStream {
      */
     async #get(parameters) {
         const { signal } = this.#closed;
-        const { glob, ignoreCase } = this.search;
-        const query = { glob, ignoreCase: String(ignoreCase), from: this.next, ...parameters };
+        const query = { ...this.search, from: this.next, ...parameters };
         const page = await this.app.http.get('/api/events', query, signal);
         signal.throwIfAborted();
         return page;

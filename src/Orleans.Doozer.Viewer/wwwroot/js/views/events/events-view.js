@@ -4,9 +4,9 @@
 import { fill, h, set, setText } from '../../lib/dom.js';
 import { integer, plural } from '../../lib/format.js';
 import { icon } from '../../lib/icons.js';
-import { link, ROOT, searchOf } from '../../lib/paths.js';
+import { link, ROOT } from '../../lib/paths.js';
 import { VirtualList } from '../../lib/virtual-list.js';
-import { visible } from '../../lib/visible.js';
+import { fromVisible, visible } from '../../lib/visible.js';
 import { Summary } from '../summary.js';
 import { EventLog, MOST } from './event-log.js';
 import { createEventRow, renderEventRow } from './event-row.js';
@@ -91,7 +91,7 @@ class EventsView {
         this.log.clear();
         this.#text = text;
         this.#start = start;
-        this.#stream = new EventStream(this.app, searchOf(text), (rows) => this.#take(this.log.add(rows)));
+        this.#stream = new EventStream(this.app, { text: fromVisible(text) }, (rows) => this.#take(this.log.add(rows)));
         this.#stream.start(start);
         this.list.update(0);
         this.#draw();
