@@ -25,6 +25,7 @@ public sealed class IdentityTests(Browser browser, SharedWritableNode node)
         Assert.DoesNotMatch("<dialog|Authorization", await page.ContentAsync());
         await page.SignInAsync(shop.ToString());
 
+        await page.Row("revoked").ClickAsync();
         await page.Row("shop").WaitForAsync();
         Assert.DoesNotContain("hunter2", await page.ContentAsync(), StringComparison.Ordinal);
         Assert.Empty(site.Faults);
@@ -47,10 +48,57 @@ public sealed class IdentityTests(Browser browser, SharedWritableNode node)
             "my draft", await second.EvaluateAsync<string>("JSON.stringify(sessionStorage)"), StringComparison.Ordinal);
         await second.SignInAsync(guest.ToString());
 
+        await second.Row("tabs").ClickAsync();
         await second.Row("public").WaitForAsync();
         Assert.DoesNotContain("operators only", await second.ContentAsync(), StringComparison.Ordinal);
         await Expect(first.GetByText("token:guest")).ToBeVisibleAsync();
         Assert.Empty(site.Faults);
+    }
+
+    [SkippableFact]
+    public async Task Address_AfterSigningOut_ReturnsOnlyToItsUser()
+    {
+        await using var site = await node.VisitAsync(browser);
+        await site.Client.SetAsync("/addressed/ContosoOffer", "the offer");
+        var next = await site.PermitAsync("next", ["/elsewhere/**"], []);
+        var page = await site.OpenAsAsync("/history/addressed/ContosoPlan");
+        await page.NavigateAsync("/tree/addressed/ContosoOffer?filter=Contoso");
+        await Expect(page.Value()).ToContainTextAsync("the offer");
+
+        await page.Button("Sign out").ClickAsync();
+        await page.GetByTestId("secret").WaitForAsync();
+        await RequireConcealedAsync();
+        await page.SignInAsync(next.ToString());
+        await Expect(page.GetByTestId("filter")).ToHaveValueAsync("");
+        await RequireConcealedAsync();
+        await page.EvaluateAsync(
+            "() => new Promise(arrived => { addEventListener('popstate', () => arrived()); history.back(); })");
+        await RequireConcealedAsync();
+
+        await page.Button("Sign out").ClickAsync();
+        await page.SignInAsync(Site.ReadWrite);
+        await Expect(page.GetByTestId("path")).ToHaveTextAsync("/addressed/ContosoPlan");
+        await page.GoForwardAsync();
+        await Expect(page.GetByTestId("filter")).ToHaveValueAsync("Contoso");
+        Assert.Empty(site.Faults);
+
+        async Task RequireConcealedAsync()
+        {
+            await Expect(page).ToHaveURLAsync($"{site.Address}/tree");
+            Assert.DoesNotContain("Contoso", await page.ContentAsync(), StringComparison.Ordinal);
+        }
+    }
+
+    [SkippableFact]
+    public async Task Page_TokenMayNotOpenIt_GivesTheReasonAndAHealthyConnection()
+    {
+        await using var site = await node.VisitAsync(browser);
+        var token = await site.PermitAsync("limited-pages", ["/elsewhere/**"], []);
+
+        var page = await site.OpenAsAsync("/locks", token.ToString());
+
+        await Expect(page.GetByTestId("no-page")).ToContainTextAsync("access token");
+        await Expect(page.GetByTestId("status")).ToHaveAttributeAsync("data-standing", "good");
     }
 
     [SkippableTheory]

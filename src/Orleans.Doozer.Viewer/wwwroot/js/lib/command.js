@@ -1,6 +1,7 @@
 // @ts-check
 // Sends the commands of one or more buttons, one at a time, and shows their progress and failure beside them.
 
+import { revealFailure } from './dialog.js';
 import { fill, h, set } from './dom.js';
 import { visible } from './visible.js';
 
@@ -77,5 +78,6 @@ export class Command {
             text = `${failure}, or the reply was lost: ${cause}`;
         }
         fill(this.element, h('p', { class: 'notice warning' }, visible(text)));
+        revealFailure(this.element);
     }
 }

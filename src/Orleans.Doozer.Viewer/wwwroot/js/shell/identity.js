@@ -1,12 +1,12 @@
 // @ts-check
 // What a page holds belongs to the identity that loaded it. Loading the page again is the one way to discard all of it, so no
-// view or cache needs a rule of its own. Only the drafts outlive a page, and they record their owner.
+// view or cache needs a rule of its own. Only the drafts and the addresses outlive a page, and they record their owner.
 
 /**
  * @param {import('../main.js').App} app
  * @returns {void}
  */
-export function bindToIdentity({ session, drafts, live }) {
+export function bindToIdentity({ session, drafts, live, router }) {
     let isDiscarded = false;
 
     function discardPage() {
@@ -30,6 +30,9 @@ export function bindToIdentity({ session, drafts, live }) {
     session.current.follow((now) => {
         if (now?.signedIn && now.user !== undefined) {
             drafts.open(now.user, now.readable ?? ['/**']);
+            router.setUser(now.user);
+        } else if (now) {
+            router.setUser(null);
         }
     });
 }

@@ -2,7 +2,7 @@
 // The links to the pages, in groups. They have a row of their own, so that they never take room from the cluster's name.
 
 import { h, set } from '../lib/dom.js';
-import { canOpen } from './pages.js';
+import { canOpen, pageLink, pageOf } from './pages.js';
 
 /** @type {{ title: string, pages: string[] }[]} */
 const GROUPS = [
@@ -22,7 +22,7 @@ export function createNavigation(app) {
     const element = h('nav', { class: 'nav', 'aria-label': 'Pages' }, ...groups.map((group) => group.element));
 
     app.router.current.follow((route) => {
-        const current = route.view === 'history' ? 'tree' : route.view;
+        const current = pageOf(route.view);
         links.forEach(({ view, link }) => set(link, 'aria-current', view === current ? 'page' : null));
     });
     app.session.current.follow((session) => {
@@ -43,7 +43,7 @@ export function createNavigation(app) {
 function createGroup(title, pages) {
     const links = pages.map((name) => {
         const view = name.toLowerCase();
-        return { view, link: h('a', { href: view === 'overview' ? '/' : `/${view}`, class: 'nav-link' }, name) };
+        return { view, link: h('a', { href: pageLink(view), class: 'nav-link' }, name) };
     });
     const label = title === '' ? {} : { role: 'group', 'aria-label': title };
     const element = h('div', { class: 'nav-group', ...label },

@@ -18,3 +18,17 @@ export function canOpen(session, page) {
     const permitted = session?.feeds;
     return permitted === undefined || (FEEDS_OF_PAGE.get(page) ?? []).every((feed) => permitted.includes(feed));
 }
+
+/**
+ * Returns the page that shows a view. A file's history is a tab of the tree.
+ * @param {string} view
+ * @returns {string}
+ */
+export const pageOf = (view) => (view === 'history' ? 'tree' : view);
+
+/**
+ * Returns the address of a view's page, without a path or a search.
+ * @param {string} view
+ * @returns {string}
+ */
+export const pageLink = (view) => (view === 'overview' ? '/' : `/${encodeURIComponent(pageOf(view))}`);

@@ -1,39 +1,88 @@
 // @ts-check
 // The address bar: each view, path and revision has its address, and links change it without loading the page again.
 
+import { closeDialogs } from '../lib/dialog.js';
 import { Signal } from '../lib/signal.js';
 import { parseLink } from '../lib/paths.js';
 import { inStore, withoutStore } from '../lib/store.js';
+import { pageLink } from './pages.js';
 
-/** @typedef {ReturnType<typeof parseLink>} Route */
+/**
+ * @typedef {ReturnType<typeof parseLink>} Route
+ *
+ * @typedef {object} Visit The state of an entry in the tab's history.
+ * @property {string} [owner] The user who was signed in at this address.
+ * @property {string} [concealed] The owner's address, while the entry shows only its page.
+ */
 
 export class Router {
     /** @type {Signal<Route>} */
     current = new Signal(parseLink(new URL(location.href)));
+    /** Null if nobody is signed in, and undefined until that is known. @type {string | null | undefined} */
+    #user;
 
     constructor() {
-        addEventListener('popstate', () => this.#read());
+        addEventListener('popstate', () => {
+            closeDialogs();
+            this.#read();
+        });
         document.addEventListener('click', (event) => this.#click(event));
+    }
+
+    /** @param {string | null} user Null if nobody is signed in. */
+    setUser(user) {
+        if (user !== this.#user) {
+            this.#user = user;
+            this.#read();
+        }
     }
 
     /**
      * @param {string} href
-     * @param {{ replace?: boolean }} [how]
+     * @param {{ replace?: boolean }} [how] A replaced address is another state of the same page, such as its search.
      */
     go(href, { replace = false } = {}) {
-        if (inStore(href) === location.pathname + location.search) {
+        const address = inStore(href);
+        if (address === currentAddress()) {
             return;
         }
         if (replace) {
-            history.replaceState(null, '', inStore(href));
+            history.replaceState(null, '', address);
         } else {
-            history.pushState(null, '', inStore(href));
+            closeDialogs();
+
+            // The owner of a concealed address returns to it from the sign-in form.
+            const isSignIn = parseLink(new URL(address, location.href)).view === 'signin';
+            history.pushState(isSignIn && history.state?.concealed ? history.state : null, '', address);
         }
         this.#read();
     }
 
     #read() {
+        this.#bindToUser();
         this.current.value = parseLink(new URL(location.href));
+    }
+
+    /**
+     * Shows an address only to the user who visited it, because it has paths and searches. A page cannot delete the entries of
+     * the tab's history, so each one is checked when it becomes current.
+     */
+    #bindToUser() {
+        if (this.#user === undefined) {
+            return;
+        }
+
+        /** @type {Visit} */
+        const { owner = this.#user ?? undefined, concealed } = history.state ?? {};
+        if (owner === undefined) {
+            return;
+        }
+        if (owner === this.#user) {
+            history.replaceState({ ...history.state, owner, concealed: undefined }, '', concealed);
+        } else if (concealed === undefined) {
+            const { view } = parseLink(new URL(location.href));
+            history.replaceState({ owner, concealed: currentAddress() }, '', inStore(pageLink(view)));
+        }
     }
 
     /** @param {MouseEvent} event */
@@ -47,3 +96,5 @@ export class Router {
         }
     }
 }
+
+const currentAddress = () => location.pathname + location.search;

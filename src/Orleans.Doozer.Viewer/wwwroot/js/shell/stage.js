@@ -2,7 +2,7 @@
 // Shows one view at a time. Views are loaded when first seen and kept, so that coming back finds them as they were left.
 
 import { fill, h } from '../lib/dom.js';
-import { canOpen } from './pages.js';
+import { canOpen, pageOf } from './pages.js';
 
 /**
  * @typedef {import('../main.js').App} App
@@ -47,19 +47,17 @@ export class Stage {
             return;
         }
         const turn = ++this.#turn;
-        // A file's history is a side of its file: same view, other tab.
-        const named = route.view === 'history' ? 'tree' : route.view;
-        if (!canOpen(session, named)) {
-            this.app.router.go('/tree', { replace: true });
+        const name = session.access === 'none' ? 'signin' : pageOf(route.view);
+        if (!Object.hasOwn(VIEWS, name)) {
+            this.#showMessage('This page does not exist. ', treeLink());
             return;
         }
-        const view = await this.#view(session.access === 'none' ? 'signin' : named);
-        if (turn !== this.#turn) {
+        if (!canOpen(session, name)) {
+            this.#refuse(name);
             return;
         }
-        if (!view) {
-            fill(this.element, h('p', { class: 'starting' }, 'This page does not exist. ', h('a', { href: '/tree' }, 'Open the tree')));
-            this.#shown = null;
+        const view = this.#views.get(name) ?? await this.#load(name, turn);
+        if (!view || turn !== this.#turn) {
             return;
         }
         if (view !== this.#shown) {
@@ -67,19 +65,57 @@ export class Stage {
             fill(this.element, view.element);
             this.#shown = view;
         }
-        document.title = `${view.title} - Doozer${session.displayName ? ` ${session.displayName}` : ''}`;
+        this.#setTitle(`${view.title} - `);
         view.show(route);
     }
 
     /** @param {string} name */
-    async #view(name) {
-        const known = this.#views.get(name);
-        if (known || !Object.hasOwn(VIEWS, name)) {
-            return known;
+    #refuse(name) {
+        if (name === 'overview') {
+            // Every user starts at this address without having chosen it.
+            this.app.router.go('/tree', { replace: true });
+            return;
         }
-        const { create } = await VIEWS[name]();
-        const view = this.#views.get(name) ?? create(this.app);
+        this.#showMessage('Your access token may not read all the files that this page shows. ', treeLink());
+    }
+
+    /**
+     * @param {string} name
+     * @param {number} turn
+     * @returns {Promise<View | null>} Null if its scripts cannot be loaded.
+     */
+    async #load(name, turn) {
+        let module;
+        try {
+            module = await VIEWS[name]();
+        } catch (error) {
+            if (!(error instanceof TypeError)) {
+                throw error;
+            }
+            if (turn === this.#turn) {
+                // The browser remembers a failed import until the document is loaded again.
+                this.#showMessage(`This page could not be loaded from the node (${error.message}). Reload it when the node responds. `,
+                    h('button', { type: 'button', class: 'button small', on: { click: () => location.reload() } }, 'Reload'));
+            }
+            return null;
+        }
+        const view = this.#views.get(name) ?? module.create(this.app);
         this.#views.set(name, view);
         return view;
     }
+
+    /** @param {...import('../lib/dom.js').Child} children */
+    #showMessage(...children) {
+        this.#shown?.hide();
+        this.#shown = null;
+        this.#setTitle('');
+        fill(this.element, h('p', { class: 'starting', 'data-testid': 'no-page' }, ...children));
+    }
+
+    /** @param {string} prefix */
+    #setTitle(prefix) {
+        document.title = `${prefix}Doozer ${this.app.session.current.value?.displayName ?? ''}`;
+    }
 }
+
+const treeLink = () => h('a', { href: '/tree' }, 'Open the tree');

@@ -3,6 +3,7 @@
 
 import { h, set, setText } from '../lib/dom.js';
 import { integer } from '../lib/format.js';
+import { canOpen } from './pages.js';
 
 /**
  * @typedef {import('../main.js').App} App
@@ -34,6 +35,19 @@ function words(app) {
 }
 
 /** @param {App} app */
+function standingOf(app) {
+    if (app.health.outdated.value !== '') {
+        return 'stopped';
+    }
+
+    // An access token may not receive the cluster's feed, but its heartbeats confirm the quorum.
+    if (!canOpen(app.session.current.value, 'cluster')) {
+        return 'good';
+    }
+    return app.health.current.value?.standing ?? 'unknown';
+}
+
+/** @param {App} app */
 export function createStatus(app) {
     const text = h('span', { class: 'status-text' });
     const revision = h('span', { class: 'status-revision', title: 'The newest revision that this node has applied' });
@@ -44,7 +58,7 @@ export function createStatus(app) {
         const status = app.live.status.value;
         const now = words(app);
         set(element, 'data-phase', status.phase);
-        set(element, 'data-standing', app.health.outdated.value !== '' ? 'stopped' : app.health.current.value?.standing ?? 'unknown');
+        set(element, 'data-standing', standingOf(app));
         setText(text, now);
         setText(revision, status.revision === undefined ? '' : `revision ${integer(status.revision)}`);
         // "behind by 12", "behind by 11", ... is for the eye only; of the cluster the line below tells.

@@ -3,6 +3,7 @@
 
 import { fill, h } from '../lib/dom.js';
 import { storePrefix } from '../lib/store.js';
+import { pageLink } from './pages.js';
 
 /**
  * @param {import('../main.js').App} app
@@ -14,8 +15,7 @@ export function createStoreSelector(app) {
     // Loading the page again discards everything that was read from the previous store.
     select.addEventListener('change', () => {
         const { view } = app.router.current.value;
-        const page = view === 'history' ? 'tree' : view;
-        location.assign(`/stores/${encodeURIComponent(select.value)}/${page === 'overview' ? '' : encodeURIComponent(page)}`);
+        location.assign(`/stores/${encodeURIComponent(select.value)}${pageLink(view)}`);
     });
 
     app.session.current.follow((session) => {

@@ -2,7 +2,7 @@
 // Deleting a file: only the version that was seen.
 
 import { contentOf } from '../../lib/bytes.js';
-import { openDialog } from '../../lib/dialog.js';
+import { openDialog, revealFailure } from '../../lib/dialog.js';
 import { fill, h } from '../../lib/dom.js';
 import { integer } from '../../lib/format.js';
 import { formatLabel } from '../../lib/value-format.js';
@@ -31,7 +31,10 @@ export function confirmDelete(app, file, done) {
             app.announcer.say(`Deleted in revision ${outcome.revision}`);
             dialog.close();
             done();
-        } else if (outcome.kind === 'conflict' && outcome.current) {
+            return;
+        }
+        revealFailure(note);
+        if (outcome.kind === 'conflict' && outcome.current) {
             // The next click is about what is shown now.
             revision = outcome.current.revision;
             fill(note, h('p', { class: 'notice warning' }, `Not deleted: another client changed the file. It now has revision ${integer(revision)}: `,

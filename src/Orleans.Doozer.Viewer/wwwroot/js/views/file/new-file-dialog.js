@@ -1,7 +1,7 @@
 // @ts-check
 // Creating a file: only where there is none.
 
-import { openDialog } from '../../lib/dialog.js';
+import { openDialog, revealFailure } from '../../lib/dialog.js';
 import { fill, h } from '../../lib/dom.js';
 import { isPath } from '../../lib/paths.js';
 import { ask } from '../../lib/question.js';
@@ -76,6 +76,7 @@ export function openNewFile(app, start, done) {
     /** @param {string} text */
     function say(text) {
         fill(note, h('p', { class: 'notice warning', 'data-testid': 'new-note' }, visible(text)));
+        revealFailure(note);
     }
 }
 

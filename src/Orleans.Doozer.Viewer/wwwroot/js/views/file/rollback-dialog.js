@@ -2,7 +2,7 @@
 // Confirms the restore of a directory. The node plans and commits it, and reports a conflict if the comparison is out of date.
 
 import { ApiError } from '../../api/http.js';
-import { openDialog } from '../../lib/dialog.js';
+import { openDialog, revealFailure } from '../../lib/dialog.js';
 import { fill, h } from '../../lib/dom.js';
 import { integer, plural } from '../../lib/format.js';
 import { visible } from '../../lib/visible.js';
@@ -51,11 +51,7 @@ export function confirmRollback(app, { path, from, at, count, warnings }, action
 
     /** @param {ApiError} error */
     function showFailure(error) {
-        if (!dialog.isConnected) {
-            // Closing the dialog does not cancel the request.
-            document.body.append(dialog);
-            dialog.showModal();
-        }
+        revealFailure(note);
         const isUnknown = error.status === 0 || error.status === 504;
         fill(note, h('p', { class: 'notice warning' },
             isUnknown ? 'The files may or may not have been restored: ' : 'The restore failed: ', visible(error.message), '.'));

@@ -166,6 +166,10 @@ class TreeView {
      * @param {{ view?: string, path?: string, revision?: number | null, filter?: string }} change
      */
     #go(change, replace = false) {
+        // A slow command or a pause in typing can end after the user has gone to another page.
+        if (!this.#shown) {
+            return;
+        }
         const { view, path, query } = this.#route;
         const revision = change.revision === undefined ? this.#revision : change.revision;
         const filter = change.filter ?? query.get('filter');
