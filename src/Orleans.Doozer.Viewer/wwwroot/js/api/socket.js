@@ -95,8 +95,14 @@ export class Socket {
             await this.options.ask();
             return;
         }
-        const generation = this.#generation;
         this.phase.value = code === CLOSED.unavailable ? 'waiting' : 'reconnecting';
+        await this.#askWhy();
+    }
+
+    /** Asks why there is no connection. The phase keeps the last answer until the next one arrives. */
+    async #askWhy() {
+        const generation = ++this.#generation;
+        clearTimeout(this.#timer);
         const answer = await this.options.ask();
         if (generation !== this.#generation) {
             return;
@@ -104,6 +110,10 @@ export class Socket {
         if (answer === 'signedOut') {
             this.stop('signedOut');
             return;
+        }
+        if (answer === 'serving' && this.phase.value === 'waiting') {
+            // The pauses have grown while the node was not ready, and it would count as unresponsive for the next one.
+            this.#retries = 0;
         }
         this.phase.value = answer === 'waiting' ? 'waiting' : 'reconnecting';
         this.#later(answer !== 'serving');
@@ -113,7 +123,7 @@ export class Socket {
     #later(askFirst) {
         const wait = Math.min(LAST_RETRY_MS, FIRST_RETRY_MS * 2 ** Math.min(this.#retries++, 10));
         // The pages of a node that comes back do not all knock at once.
-        this.#timer = setTimeout(() => (askFirst ? void this.#lost(0) : this.#connect('reconnecting')), wait * (0.75 + Math.random() / 2));
+        this.#timer = setTimeout(() => (askFirst ? void this.#askWhy() : this.#connect('reconnecting')), wait * (0.75 + Math.random() / 2));
     }
 
     #watch() {
@@ -125,7 +135,12 @@ export class Socket {
 
     /** The network or the user came back: no reason to wait any longer. */
     #hurry() {
-        if (!document.hidden && this.#socket === null && (this.phase.value === 'reconnecting' || this.phase.value === 'waiting')) {
+        if (document.hidden || this.#socket !== null) {
+            return;
+        }
+        if (this.phase.value === 'waiting') {
+            void this.#askWhy();
+        } else if (this.phase.value === 'reconnecting') {
             this.start();
         }
     }
