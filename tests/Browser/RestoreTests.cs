@@ -104,6 +104,28 @@ public sealed class RestoreTests(Browser browser, SharedWritableNode node)
     }
 
     [SkippableFact]
+    public async Task Restore_DirectoryWasOnceAFileAndItsDeletionSpansPages_RestoresAllOfIt()
+    {
+        await using var site = await node.VisitAsync(browser);
+        await site.Client.SetAsync("/batched", "a file");
+        await site.Client.DeleteAsync("/batched");
+        await site.Client.SetManyAsync(60, 20, file => ($"/batched/{file}", "x"));
+        foreach (var batch in Enumerable.Range(0, 60).Chunk(20))
+        {
+            await Task.WhenAll(batch.Select(file => site.Client.DeleteAsync($"/batched/{file}", "bob")));
+        }
+
+        var page = await site.OpenAsAsync("/history/batched");
+        await Expect(page.Locator(".version")).ToHaveCountAsync(2);
+        await Expect(page.GetByTestId("restore-all")).ToContainTextAsync("60");
+        await page.SaveScreenshotAsync("file-and-directory");
+        await ConfirmRestoreAsync(page);
+
+        await Expect(page.GetByTestId("pane")).ToContainTextAsync("A directory with 60 entries");
+        Assert.Empty(site.Faults);
+    }
+
+    [SkippableFact]
     public async Task History_BaseIsChosenOrARequestFails_ShowsOnlyTheVersionsThatItNames()
     {
         await using var site = await node.VisitAsync(browser);

@@ -82,6 +82,7 @@ public sealed class SettingsTests(Browser browser, SharedWritableNode node)
         await site.Client.SetManyAsync(100, 20, i => ($"/other/{i}", "x"));
         var page = await site.OpenSignedInAsync("/history/config/shop/Discount", Site.ReadWrite);
         await Assertions.Expect(page.GetByTestId("versions").Locator(".preview")).ToHaveTextAsync(["fifty", "five"]);
+        await Assertions.Expect(page.GetByText("Show the whole tree")).ToHaveCountAsync(0);
 
         await site.GoLiveAsync(page, "/tree/config/shop");
         await page.GetByTestId("since").SelectOptionAsync("0");

@@ -26,6 +26,20 @@ public sealed class SpaceTests(Browser browser, SharedWritableNode node)
     }
 
     [SkippableFact]
+    public async Task Space_FilesWereDeleted_ShowsWhenItMeasuredAndMeasuresAgain()
+    {
+        await using var site = await node.VisitAsync(browser);
+        await site.Client.SetAsync("/measured/x", "x");
+        var page = await site.OpenAsAsync("/space?path=/measured");
+        await Assertions.Expect(page.GetByTestId("answer-time")).ToContainTextAsync("UTC");
+        await site.Client.DeleteAsync("/measured/x");
+
+        await page.Button("Refresh").ClickAsync();
+
+        await Assertions.Expect(page.GetByTestId("summary")).ToContainTextAsync("no files");
+    }
+
+    [SkippableFact]
     public async Task Space_MissingPath_ReportsThatItHasNoFiles()
     {
         await using var site = await node.VisitAsync(browser);

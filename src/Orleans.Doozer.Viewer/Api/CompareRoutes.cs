@@ -6,7 +6,7 @@ using Orleans.Doozer.Viewer.Access;
 
 namespace Orleans.Doozer.Viewer.Api;
 
-/// <summary>Lists the differences in a directory since a revision or a time, which is the first step of a restore.</summary>
+/// <summary>Lists the differences in a directory since a revision, a time or its deletion. A restore starts with that.</summary>
 internal sealed class CompareRoutes(ViewerNode node, ReadBarrier barrier)
 {
     private const int FilesMax = 500;
@@ -14,26 +14,37 @@ internal sealed class CompareRoutes(ViewerNode node, ReadBarrier barrier)
     public void Map(IEndpointRouteBuilder routes) =>
         routes.MapMethods("/api/compare", ApiRouting.ReadMethods, CompareAsync).WithMetadata(AccessRequirement.ReadFiles);
 
-    private async Task<IResult> CompareAsync(HttpContext context, string? path, long? revision, long? since, bool? values)
+    private async Task<IResult> CompareAsync(
+        HttpContext context, string? path, long? revision, long? since, bool? deletion, bool? values)
     {
         var serving = node.Require(context);
         var directory = StoreReader.RequirePath(serving, path ?? DoozerPath.Root);
         context.RequireRead(DirectoryComparison.FilesBelow(directory));
-        if ((revision is null) == (since is null))
+        bool[] baselines = [revision is not null, since is not null, deletion == true];
+        if (baselines.Count(static isGiven => isGiven) != 1)
         {
-            throw ViewerException.BadRequest("specify either revision or since (Unix time in milliseconds)");
+            throw ViewerException.BadRequest("specify either revision or since (Unix time in milliseconds) or deletion=true");
         }
 
         var view = await barrier.ReadLatestAsync(context, serving);
+        var isShort = false;
+        if (deletion == true)
+        {
+            var last = await LastDeletion.FindAsync(serving, directory, view.Revision, context.RequestAborted);
+            revision = last.Before.Value;
+            isShort = last.IsShort;
+        }
+
         var found = await DirectoryComparison.CreateAsync(context, serving, view, directory, revision, since);
         var plan = found.Plan;
+        isShort |= found.IsShort;
 
         // A list that is cut keeps the deletions, which the plan has first, because the other files may depend on them.
         var listed = plan.Changes.Take(FilesMax)
             .OrderBy(static change => change.Path, StringComparer.Ordinal)
             .Select(change => Describe(change, found.LastChanges[change.Path], values == true));
         var reply = new CompareReply(
-            view.Revision.Value, directory, found.From.Value, plan.Changes.Count, found.IsShort ? true : null, [.. listed],
+            view.Revision.Value, directory, found.From.Value, plan.Changes.Count, isShort ? true : null, [.. listed],
             plan.Blocked.Count > 0 ? [.. plan.Blocked.Take(FilesMax).Select(static change => change.Path)] : null,
             found.Evicts ? true : null, plan.SkipsMembership ? true : null, plan.SkipsStreams ? true : null,
             found.BeforeTransaction?.Value, found.BeforeTransaction != found.Splits.BeforeTransaction ? true : null,

@@ -99,6 +99,15 @@ internal sealed class DirectoryComparison
     /// <summary>Returns the pattern of the files below a path.</summary>
     public static Glob FilesBelow(string path) => Glob.Parse(DoozerPath.Combine(path, "**"));
 
+    /// <summary>Returns the time of the first change from a revision on, in Unix milliseconds, or null if it has none.</summary>
+    public static async Task<long?> FirstTimeAsync(ServingNode serving, Revision oldest, CancellationToken cancellationToken)
+    {
+        var store = serving.Store;
+        var changes = ChangeLog.ReadRangeAsync(
+            store, Glob.Everything.Pattern, oldest, store.Current.Revision, skipCompacted: true, cancellationToken);
+        return (await changes.FirstOrDefaultAsync(cancellationToken))?.Time?.ToUnixTimeMilliseconds();
+    }
+
     /// <summary>Lists the reasons for which the rollback must be forced.</summary>
     public IEnumerable<string> ListRefusals()
     {
@@ -207,14 +216,6 @@ internal sealed class DirectoryComparison
         }
 
         return (from, changed);
-    }
-
-    private static async Task<long?> FirstTimeAsync(ServingNode serving, Revision oldest, CancellationToken cancellationToken)
-    {
-        var store = serving.Store;
-        var changes = ChangeLog.ReadRangeAsync(
-            store, Glob.Everything.Pattern, oldest, store.Current.Revision, skipCompacted: true, cancellationToken);
-        return (await changes.FirstOrDefaultAsync(cancellationToken))?.Time?.ToUnixTimeMilliseconds();
     }
 
     private static IEnumerable<RollbackFile> ToFiles(IEnumerable<DoozerEntry?> entries, StoreView? leases) => entries

@@ -2,6 +2,7 @@
 // Lists the changes below a directory, newest first, so that a person can find the one to undo.
 
 import { ApiError } from '../../api/http.js';
+import { AnswerTime } from '../../lib/answer-time.js';
 import { createDecodedPreview } from '../../lib/decoded-preview.js';
 import { fill, h } from '../../lib/dom.js';
 import { integer, moment, plural } from '../../lib/format.js';
@@ -23,9 +24,15 @@ export class DirectoryLog {
      */
     #last = null;
 
+    /** Whether the list was requested since the last reset. */
+    isOpen = false;
+    /** Whether it is known to have changes, or has failed for another reason than a lack of permission. */
+    hasContent = false;
+
+    time = new AnswerTime(() => void this.reload());
     list = h('ul', { class: 'differences', 'data-testid': 'directory-log' });
     footer = h('div');
-    element = h('div', { class: 'since-result' }, h('h3', {}, 'Changes, newest first'), this.list, this.footer);
+    element = h('div', { class: 'since-result' }, h('h3', {}, 'Changes, newest first'), this.time.element, this.list, this.footer);
 
     /**
      * @param {import('../../main.js').App} app
@@ -39,32 +46,50 @@ export class DirectoryLog {
     /** @param {string} path */
     reset(path) {
         this.#path = path;
+        this.isOpen = false;
+        this.hasContent = false;
+        this.#clear();
+        this.time.hide();
+        this.#offer('Show who changed what', () => this.reload());
+    }
+
+    /** Starts again with the newest changes. */
+    async reload() {
+        this.isOpen = true;
+        this.#clear();
+        this.time.clear();
+        await this.#load();
+    }
+
+    #clear() {
         this.#turn++;
         this.#last = null;
         fill(this.list);
-        this.#offer('Show who changed what', undefined);
     }
 
-    /** @param {string} label @param {number | undefined} before */
-    #offer(label, before) {
-        const load = () => void this.load(before);
-        fill(this.footer, h('button', { type: 'button', class: 'button', 'data-testid': 'show-log', on: { click: load } }, label));
+    /** @param {string} label @param {() => Promise<void>} load */
+    #offer(label, load) {
+        fill(this.footer, h('button', { type: 'button', class: 'button', 'data-testid': 'show-log', on: { click: () => void load() } }, label));
     }
 
     /** @param {number} [before] */
-    async load(before) {
+    async #load(before) {
         const path = this.#path;
         const turn = this.#turn;
         fill(this.footer, h('p', { class: 'quiet' }, 'Loading…'));
         try {
-            /** @type {{ changes: Change[] }} */
-            const { changes } = await this.app.http.get('/api/log', { path, limit: PAGE, ...(before === undefined ? {} : { before }) });
+            /** @type {{ at: number, changes: Change[] }} */
+            const { at, changes } = await this.app.http.get('/api/log', { path, limit: PAGE, before });
             if (turn !== this.#turn) {
                 return;
             }
+            if (before === undefined) {
+                this.hasContent = changes.length > 0;
+                this.time.show(at);
+            }
             changes.forEach((change) => this.#add(change));
             if (changes.length === PAGE) {
-                this.#offer('Show earlier changes', changes[PAGE - 1].revision);
+                this.#offer('Show earlier changes', () => this.#load(changes[PAGE - 1].revision));
             } else {
                 fill(this.footer, h('p', { class: 'quiet' }, 'No earlier changes are retained.'));
             }
@@ -72,7 +97,11 @@ export class DirectoryLog {
             if (!(error instanceof ApiError)) {
                 throw error;
             }
-            fill(this.footer, h('p', { class: 'notice warning' }, visible(error.message)));
+            if (turn === this.#turn) {
+                this.hasContent ||= error.status !== 403;
+                this.#offer('Try again', () => this.#load(before));
+                this.footer.prepend(h('p', { class: 'notice warning' }, visible(error.message)));
+            }
         }
     }
 

@@ -2,6 +2,7 @@
 // A directory: what changed in it since a moment, and the way back as a whole.
 
 import { ApiError } from '../../api/http.js';
+import { AnswerTime } from '../../lib/answer-time.js';
 import { fill, h } from '../../lib/dom.js';
 import { integer, moment, plural } from '../../lib/format.js';
 import { link, ROOT } from '../../lib/paths.js';
@@ -16,6 +17,7 @@ import { confirmRollback } from './rollback-dialog.js';
 /**
  * @typedef {import('../../main.js').App} App
  * @typedef {{ path: string, change: 'created' | 'changed' | 'deleted', wasRevision?: number, wasLength?: number, revision?: number, time?: number, author?: string, was?: import('../../types.js').Value, now?: import('../../types.js').Value }} Difference
+ * @typedef {{ revision: number } | { since: number } | { deletion: true }} Baseline
  * @typedef {{ at: number, path: string, from: number, count: number, short?: boolean, skipsMembership?: boolean, skipsStreams?: boolean, blocked?: string[], beforeTransaction?: number, mayDivideTransaction?: boolean, warnings: string[], writable: boolean, files: Difference[] }} Comparison
  */
 
@@ -29,7 +31,10 @@ export class DirectoryView {
     /** Counts the comparisons, so that a slow answer does not replace a later one. */
     #turn = 0;
     #isMissing = false;
+    /** The earlier state of the comparison that is shown. @type {Baseline | null} */
+    #baseline = null;
 
+    time = new AnswerTime(() => this.#compareAgain());
     since = h('select', { 'data-testid': 'since' });
     revision = h('input', { type: 'number', class: 'time-field', min: 1, required: true, placeholder: 'revision', 'aria-label': 'Compare with this revision', 'data-testid': 'since-revision' });
     about = h('p', {});
@@ -37,11 +42,15 @@ export class DirectoryView {
     element = h('div', { class: 'directory' }, this.about,
         h('form', { class: 'since', on: { submit: (/** @type {Event} */ event) => this.#submit(event) } },
             h('label', {}, 'What changed since ', this.since), this.revision, h('button', { type: 'submit', class: 'button', 'data-testid': 'compare' }, 'Compare')),
-        this.result);
+        this.time.element, this.result);
 
-    /** @param {App} app */
-    constructor(app) {
+    /**
+     * @param {App} app
+     * @param {() => void} onLoaded Called when it is known whether a missing path was a directory.
+     */
+    constructor(app, onLoaded) {
         this.app = app;
+        this.onLoaded = onLoaded;
         this.log = new DirectoryLog(app, (revision) => void this.#undo(revision));
         this.element.append(this.log.element);
         fill(this.since, ...SPANS.map(([name, time]) => h('option', { value: time }, `${name} ago`)), h('option', { value: 0 }, 'revision'));
@@ -54,9 +63,7 @@ export class DirectoryView {
         if (path !== this.#path || revision !== this.#revision) {
             this.#path = path;
             this.#revision = revision;
-            this.#turn++;
-            fill(this.result);
-            this.log.reset(path);
+            this.#reset();
             this.#isMissing = false;
             if (revision !== null) {
                 this.since.value = '0';
@@ -64,13 +71,50 @@ export class DirectoryView {
             }
             this.#choose();
         }
-        if (count === null && !this.#isMissing) {
-            this.log.reset(path);
-            void this.log.load();
-        }
+
+        // The pane removes this element while it shows something else, and the user may have changed the directory there.
+        const hasReturned = this.element.parentNode === null;
+        const wasMissing = this.#isMissing;
         this.#isMissing = count === null;
+        if (this.#isMissing && (hasReturned || !wasMissing)) {
+            void this.#showDeletion();
+        } else if (hasReturned) {
+            this.#refresh();
+        }
         fill(this.about, count === null ? 'This path does not exist. If it was a directory, undo its deletion below. ' : `A directory with ${plural(count, 'entry', 'entries')}. `,
             h('a', { href: link('events', ROOT, { filter: `${path}/**` }) }, 'Watch its changes'));
+    }
+
+    #reset() {
+        this.#turn++;
+        this.#baseline = null;
+        this.time.hide();
+        fill(this.result);
+        this.log.reset(this.#path);
+    }
+
+    #refresh() {
+        if (this.log.isOpen) {
+            void this.log.reload();
+        }
+        this.#compareAgain();
+    }
+
+    /** Offers to undo the whole deletion, which can span many pages of the list. */
+    async #showDeletion() {
+        this.#reset();
+        const turn = this.#turn;
+        await this.log.reload();
+        if (turn === this.#turn && this.log.hasContent && this.#revision === null) {
+            void this.#compare({ deletion: true });
+        }
+        this.onLoaded();
+    }
+
+    #compareAgain() {
+        if (this.#baseline) {
+            void this.#compare(this.#baseline);
+        }
     }
 
     #choose() {
@@ -80,7 +124,11 @@ export class DirectoryView {
     /** @param {Event} event */
     #submit(event) {
         event.preventDefault();
-        void this.#compare();
+        const span = Number(this.since.value);
+
+        // The node's clock has stamped the changes.
+        const now = this.app.health.current.value?.at ?? Date.now();
+        void this.#compare(span === 0 ? { revision: Number(this.revision.value) } : { since: now - span });
     }
 
     /** Compares with the state before a change, and before the rest of its transaction. @param {number} revision */
@@ -97,22 +145,24 @@ export class DirectoryView {
         this.revision.value = String(revision);
         this.#choose();
         this.revision.focus();
-        return this.#compare();
+        return this.#compare({ revision });
     }
 
-    /** @returns {Promise<Comparison | null>} null if it failed or was superseded */
-    async #compare() {
+    /**
+     * @param {Baseline} baseline
+     * @returns {Promise<Comparison | null>} null if it failed or was superseded
+     */
+    async #compare(baseline) {
         const path = this.#path;
         const turn = ++this.#turn;
         fill(this.result, h('p', { class: 'quiet' }, 'Comparing…'));
-        const span = Number(this.since.value);
-        // By the node's clock, which stamped the changes.
-        const now = this.app.health.current.value?.at ?? Date.now();
+        this.time.clear();
+        this.#baseline = baseline;
         try {
             /** @type {Comparison} */
-            const found = await this.app.http.get('/api/compare', { path, values: 'true', ...(span === 0 ? { revision: Number(this.revision.value) } : { since: now - span }) });
+            const found = await this.app.http.get('/api/compare', { path, values: 'true', ...baseline });
             if (turn === this.#turn) {
-                this.#draw(found);
+                this.#draw(found, 'deletion' in baseline);
                 return found;
             }
         } catch (error) {
@@ -123,10 +173,16 @@ export class DirectoryView {
         return null;
     }
 
-    /** @param {Comparison} found */
-    #draw(found) {
+    /** @param {Comparison} found @param {boolean} isDeletion */
+    #draw(found, isDeletion) {
+        this.time.show(found.at);
         const { files, count, from, short, blocked, skipsMembership, skipsStreams, mayDivideTransaction, warnings, writable } = found;
-        fill(this.result, short && h('p', { class: 'notice warning' }, 'The history does not go back that far: older changes are missing here.'),
+        const shortage = isDeletion
+            ? 'The deletion may have started before the history does, so files may be missing here.'
+            : 'The history does not go back that far: older changes are missing here.';
+        fill(this.result,
+            isDeletion && h('p', {}, 'This undoes the last deletion. To restore files that were deleted before it too, choose an earlier change below.'),
+            short && h('p', { class: 'notice warning' }, shortage),
             ...warnings.map((warning) => h('p', { class: 'notice warning' }, 'Warning: ', visible(warning), '.')),
             mayDivideTransaction && h('p', { class: 'notice warning' }, 'This revision seems to be inside a transaction, so a restore may undo only a part of that.'),
             skipsMembership && h('p', { class: 'notice warning' }, 'The membership tables in /orleans are skipped, because a restore stops their running silos.'),
@@ -176,11 +232,18 @@ export class DirectoryView {
                 if (found.path !== this.#path) {
                     return;
                 }
-                this.log.reset(this.#path);
+                this.#reset();
                 fill(this.result, h('p', { class: 'notice', 'data-testid': 'since-summary' },
                     `Restored in revision ${integer(revision)}${found.blocked ? ', except where an ephemeral file is in the way' : ''}.`));
             },
-            compareAgain: () => void this.#compareWith(found.from),
+            compareAgain: () => {
+                // The failure can arrive after the user has gone to another page.
+                if (found.path !== this.#path || !this.element.isConnected) {
+                    this.app.router.go(link('history', found.path));
+                    return;
+                }
+                void this.#compareWith(found.from);
+            },
         });
     }
 

@@ -48,7 +48,7 @@ export class FilePane {
         this.model.onChange = () => this.#changed();
         this.value = new StoredValueView(app, () => app.http.raw(this.#path, this.#shownRevision()));
         this.history = new HistoryView(app, () => this.#draw());
-        this.directory = new DirectoryView(app);
+        this.directory = new DirectoryView(app, () => this.#draw());
         this.head = new PaneHead({
             close: () => moves.close(), edit: () => this.#editByHand(), remove: () => this.#remove(),
             restore: () => this.#restore(),
@@ -130,14 +130,7 @@ export class FilePane {
             this.#editor.seen(content.kind === 'file' ? content.file : null, content.kind === 'missing');
             this.#put(this.#editor.element);
         } else if (this.#tab === 'history' && content.kind !== 'directory') {
-            this.history.show(this.#path, content.kind === 'file' ? content.file.revision : 0, canWrite);
-            if (content.kind === 'missing' && this.history.isEmpty) {
-                // No file had this path, so it can only have been a directory.
-                this.directory.show(this.#path, revision, null);
-                this.#put(this.directory.element);
-            } else {
-                this.#put(this.history.element);
-            }
+            this.#drawHistory(canWrite);
         } else if (content.kind === 'file') {
             this.#put(this.value.element);
         } else if (content.kind !== 'loading') {
@@ -146,6 +139,23 @@ export class FilePane {
             fill(this.body);
         }
         this.#bodyPath = this.#path;
+    }
+
+    /** @param {boolean} canWrite */
+    #drawHistory(canWrite) {
+        const { content, revision } = this.model;
+        this.history.show(this.#path, content, canWrite);
+        if (content.kind !== 'missing') {
+            this.history.element.hidden = false;
+            this.#put(this.history.element);
+            return;
+        }
+
+        // A missing path may have been a file, a directory or both.
+        this.directory.show(this.#path, revision, null);
+        this.directory.element.hidden = !this.history.isEmpty && !this.directory.log.hasContent;
+        this.history.element.hidden = this.history.isEmpty;
+        this.#put(this.history.element, this.directory.element);
     }
 
     /** Nothing is chosen: what is still to be saved is what somebody looks for. */
@@ -161,6 +171,7 @@ export class FilePane {
         switch (content.kind) {
             case 'directory':
                 this.directory.show(this.#path, revision, content.count);
+                this.directory.element.hidden = false;
                 return this.directory.element;
             case 'missing':
                 return h('div', { class: 'empty', 'data-testid': 'missing' }, h('p', {}, revision === null ? 'There is no such file or directory.'
@@ -171,10 +182,11 @@ export class FilePane {
         }
     }
 
-    /** @param {HTMLElement} element */
-    #put(element) {
-        if (this.body.firstChild !== element) {
-            fill(this.body, element);
+    /** @param {...HTMLElement} elements */
+    #put(...elements) {
+        const { children } = this.body;
+        if (children.length !== elements.length || elements.some((element, index) => children[index] !== element)) {
+            fill(this.body, ...elements);
         }
     }
 

@@ -15,6 +15,7 @@ import { openRestore } from './restore-dialog.js';
 
 /**
  * @typedef {import('../../main.js').App} App
+ * @typedef {import('../../model/file-model.js').Content} Content
  * @typedef {import('../../types.js').Version} Version
  * @typedef {import('../../types.js').HistoryAnswer} HistoryAnswer
  */
@@ -25,7 +26,8 @@ const RELOAD_MS = 1000;
 
 export class HistoryView {
     #path = '';
-    #seen = -1;
+    /** @type {Content | null} */
+    #seen = null;
     /** @type {Version[]} newest first */
     #versions = [];
     #more = false;
@@ -45,10 +47,10 @@ export class HistoryView {
     /** Whether the node knows no version of the file. */
     isEmpty = false;
 
-    /** @param {App} app @param {() => void} onEmpty */
-    constructor(app, onEmpty) {
+    /** @param {App} app @param {() => void} onLoaded */
+    constructor(app, onLoaded) {
         this.app = app;
-        this.onEmpty = onEmpty;
+        this.onLoaded = onLoaded;
         this.list = h('ol', { class: 'versions', 'aria-label': 'Versions, newest first', 'data-testid': 'versions' });
         this.note = h('p', { class: 'quiet versions-note' });
         this.bases = h('select', { 'aria-label': 'Compare with', on: { change: () => this.#compareWith(Number(this.bases.value)) } });
@@ -57,13 +59,17 @@ export class HistoryView {
         this.element = h('div', { class: 'history' }, h('div', { class: 'versions-side' }, this.list, this.note), h('div', { class: 'diff-side' }, this.diffHead, this.diff));
     }
 
-    /** @param {string} path @param {number} revision the newest revision of the file; a new one loads the list again @param {boolean} canWrite */
-    show(path, revision, canWrite) {
+    /**
+     * @param {string} path
+     * @param {Content} content Each read of the path loads the list again, because a missing file has no revision to compare.
+     * @param {boolean} canWrite
+     */
+    show(path, content, canWrite) {
         if (path !== this.#path) {
             this.#path = path;
             this.#chosen = this.#base = 0;
             this.#versions = [];
-            this.#seen = -1;
+            this.#seen = null;
             this.#showSecrets = false;
             this.#loadedAt = 0;
             this.isEmpty = false;
@@ -73,8 +79,8 @@ export class HistoryView {
             this.#canWrite = canWrite;
             void this.#drawDiff();
         }
-        if (revision !== this.#seen) {
-            this.#seen = revision;
+        if (content !== this.#seen && content.kind !== 'loading') {
+            this.#seen = content;
             clearTimeout(this.#timer);
             this.#timer = setTimeout(() => void this.#load(), Math.max(0, this.#loadedAt + RELOAD_MS - performance.now()));
         }
@@ -96,9 +102,7 @@ export class HistoryView {
             this.#versioned = answer.versioned === true;
             this.isEmpty = this.#versions.length === 0;
             this.#draw();
-            if (this.isEmpty) {
-                this.onEmpty();
-            }
+            this.onLoaded();
         } catch (error) {
             if (!(error instanceof ApiError)) {
                 throw error;
@@ -162,11 +166,12 @@ export class HistoryView {
         }
         this.#drawBases(chosen);
         const isOld = chosen.kind === 'set' && chosen !== this.#versions[0];
+        const isInHistory = chosen.revision >= Math.max(this.#oldest, this.app.live.status.value.oldestRevision ?? 0);
         fill(this.diffHead, h('span', {}, 'Revision ', h('b', {}, integer(chosen.revision)), ' compared with '), this.bases,
             isOld && this.#canWrite && h('button', {
                 type: 'button', class: 'button small', 'data-testid': 'put-back', on: { click: () => openRestore(this.app, this.#path, chosen.revision, () => void this.#load()) },
             }, 'Restore this version'),
-            h('a', { class: 'quiet-link', href: link('tree', this.#path, { revision: chosen.revision }) }, 'Show the whole tree at this revision'));
+            isInHistory && h('a', { class: 'quiet-link', href: link('tree', this.#path, { revision: chosen.revision }) }, 'Show the whole tree at this revision'));
         const compared = `${base?.revision} ${chosen.revision}`;
         if (compared !== this.#compared) {
             this.#compared = compared;

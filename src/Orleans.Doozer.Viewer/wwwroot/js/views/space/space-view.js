@@ -2,6 +2,7 @@
 // What uses the store's space, largest first. Each measurement scans the files, so the page does not poll.
 
 import { ApiError, isAborted } from '../../api/http.js';
+import { AnswerTime } from '../../lib/answer-time.js';
 import { fill, h } from '../../lib/dom.js';
 import { bytes, integer, plural } from '../../lib/format.js';
 import { link, parentOf, ROOT } from '../../lib/paths.js';
@@ -12,7 +13,7 @@ import { drawBar } from './capacity.js';
 
 /**
  * @typedef {{ path: string, kind: 'file' | 'directory' | 'grainType', bytes: number, files: number, grainType?: string }} Group
- * @typedef {{ path: string, bytes: number, files: number, partial: boolean, groups: Group[] }} Space
+ * @typedef {{ path: string, revision: number, bytes: number, files: number, partial: boolean, groups: Group[] }} Space
  */
 
 class SpaceView {
@@ -22,15 +23,14 @@ class SpaceView {
     title = 'Space';
     head = h('div', { class: 'page-head' }, h('h1', {}, 'Space'));
     place = h('p', { class: 'code' });
-    refresh = h('button', { type: 'button', class: 'button' }, 'Refresh');
+    time = new AnswerTime(() => void this.#load());
     content = h('div', { class: 'dated', 'data-testid': 'space' });
     element = h('div', { class: 'page' }, this.head,
-        h('section', { class: 'card part space' }, h('div', { class: 'part-head' }, this.place, this.refresh), this.content));
+        h('section', { class: 'card part space' }, h('div', { class: 'part-head' }, this.place, this.time.element), this.content));
 
     /** @param {import('../../main.js').App} app */
     constructor(app) {
         this.app = app;
-        this.refresh.addEventListener('click', () => void this.#load());
         this.summary = new Summary(app.health, { 'data-testid': 'summary' });
         this.head.append(this.summary.element);
         app.health.outdated.follow((reason) => {
@@ -56,6 +56,7 @@ class SpaceView {
         this.#request.abort();
         this.#request = new AbortController();
         this.summary.show('Measuring.');
+        this.time.clear();
         fill(this.content);
         try {
             this.#draw(await this.app.http.get('/api/space', { path: this.#path }, this.#request.signal));
@@ -71,6 +72,7 @@ class SpaceView {
 
     /** @param {Space} space */
     #draw(space) {
+        this.time.show(space.revision);
         if (space.files === 0) {
             const files = space.partial ? 'no files that your access token may read' : 'no files';
             this.summary.show(`There are ${files} at `, h('code', {}, visible(space.path)), '. Check the path.');
