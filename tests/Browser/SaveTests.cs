@@ -88,6 +88,49 @@ public sealed class SaveTests(Browser browser, SharedWritableNode node)
     }
 
     [SkippableFact]
+    public async Task Save_AnotherClientWroteAfterALostReply_ShowsTheConflict()
+    {
+        await using var site = await node.VisitAsync(browser);
+        await site.Client.SetAsync("/unconfirmed/x", "old");
+        var page = await site.OpenAsAsync("/tree/unconfirmed/x");
+        await page.TypeDraftAsync("mine");
+        await page.RouteAsync("**/api/file?*", route => route.AbortAsync(), new() { Times = 1 });
+        await page.GetByTestId("save").ClickAsync();
+        await Expect(page.GetByTestId("editor-note")).ToContainTextAsync("may or may not");
+        await site.Client.SetAsync("/unconfirmed/x", "theirs");
+
+        await page.GetByTestId("save").ClickAsync();
+
+        await Expect(page.GetByTestId("theirs")).ToContainTextAsync("theirs");
+        Assert.Equal("theirs", await site.Client.GetAsync("/unconfirmed/x"));
+    }
+
+    [SkippableFact]
+    public async Task ExpiringFile_IsGoneBeforeASaveOrARestore_NeverBecomesPermanentUnannounced()
+    {
+        await using var site = await node.VisitAsync(browser);
+        await site.CallAsync(
+            HttpMethod.Put, "/api/file?path=/expiring/x", new { revision = 0, encoding = "text", value = "up", ttl = 3600 });
+        var page = await site.OpenAsAsync("/tree/expiring/x");
+        await Expect(page.GetByTestId("file-expires")).ToContainTextAsync("UTC");
+        await page.TypeDraftAsync("edited");
+
+        // The page cannot tell this from the expiry, which would need a wait.
+        await site.Client.DeleteAsync("/expiring/x");
+        await page.ReloadAsync();
+        await page.GetByTestId("save").ClickAsync();
+        await Expect(page.GetByTestId("conflict")).ToContainTextAsync("does not expire");
+        await Expect(page.GetByTestId("conflict")).Not.ToContainTextAsync("Another client");
+
+        await page.NavigateAsync("/history/expiring/x");
+        await page.Locator(".version").Nth(1).ClickAsync();
+        await page.GetByTestId("put-back").ClickAsync();
+        await Expect(page.GetByTestId("restore-diff")).ToContainTextAsync("cannot be restored");
+        await Expect(page.GetByTestId("confirm-restore")).ToBeDisabledAsync();
+        Assert.Empty(site.Faults);
+    }
+
+    [SkippableFact]
     public async Task Save_UserKeepsTyping_KeepsTheLaterText()
     {
         await using var site = await node.VisitAsync(browser);
@@ -112,6 +155,7 @@ public sealed class SaveTests(Browser browser, SharedWritableNode node)
     [InlineData(true, false)]
     [InlineData(false, false)]
     [InlineData(false, true)]
+    [InlineData(true, true)]
     public async Task Save_OriginalTextAfterALostReply_IsWritten(bool wasApplied, bool reloads)
     {
         await using var site = await node.VisitAsync(browser);
@@ -134,10 +178,6 @@ public sealed class SaveTests(Browser browser, SharedWritableNode node)
 
         await page.GetByTestId("editor").FillAsync("safe");
         await page.GetByTestId("save").ClickAsync();
-        if (wasApplied)
-        {
-            await page.GetByTestId("use-mine").ClickAsync();
-        }
 
         // The new revision makes the first save fail if it is still under way.
         await page.GetByTestId("edit").WaitForAsync();

@@ -77,8 +77,8 @@ internal sealed record FindReply(long At, string Glob, bool More, string? Next, 
 
 internal sealed record FileInfoReply(
     long At, string Path, long Revision, int Length, string Encoding, string? Content, bool? Truncated,
-    long? Time = null, string? Author = null, bool? Ephemeral = null, bool? Writable = null, long? Expires = null)
-    : ValueFields(Content, Truncated);
+    long? Time = null, string? Author = null, bool? Ephemeral = null, bool? Writable = null, long? Expires = null,
+    bool? Tombstone = null) : ValueFields(Content, Truncated);
 
 internal sealed record FileVersion(
     long Revision, string Kind, int? Length = null, string? Encoding = null, string? Content = null, bool? Truncated = null,

@@ -103,9 +103,10 @@ internal static class StoreReader
     public static FileInfoReply Describe(DoozerEntry file, long at, LeaseId lease)
     {
         var value = ValuePreview.OfFile(file.Value.Span);
+        var isTombstone = !lease.IsNone && OrleansFiles.IsLeftByClear(file.Path, file.Value.Span);
         return new(
             at, file.Path, file.Revision.Value, value.Length, value.Encoding, value.Value, value.Truncated,
             file.Time?.ToUnixTimeMilliseconds(), file.Author, Ephemeral: lease.IsNone ? null : true,
-            Expires: Expiry.FindTime(lease)?.ToUnixTimeMilliseconds());
+            Expires: Expiry.FindTime(lease)?.ToUnixTimeMilliseconds(), Tombstone: isTombstone ? true : null);
     }
 }

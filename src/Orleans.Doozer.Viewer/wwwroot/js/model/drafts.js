@@ -8,7 +8,14 @@ const ALL_STORES = 'doozer-drafts';
 const KEY = ALL_STORES + storePrefix;
 const OWNER = `${ALL_STORES}-owner`;
 
-/** @typedef {{ revision: number, text: string, lineEnd?: string }} Draft `revision`: what it replaces */
+/**
+ * @typedef {object} Draft
+ * @property {number} revision The revision that it replaces.
+ * @property {string} text
+ * @property {string} [lineEnd]
+ * @property {boolean} [ephemeral] Whether that revision was ephemeral, which cannot be read after it has expired.
+ * @property {string[]} [unconfirmed] The texts of the saves whose replies were lost.
+ */
 
 export class Drafts {
     /** @type {Map<string, Draft>} */

@@ -47,7 +47,7 @@ async function outcome(answer) {
             return { kind: 'conflict', current: error.body.current ?? null, directory, message: error.message };
         }
         // No answer at all: the request may have been carried out before the connection broke.
-        const unknown = error.status === 504 || error.status === 0;
+        const unknown = [0, 502, 504].includes(error.status);
         return { kind: unknown ? 'unknown' : 'refused', message: error.message };
     }
 }

@@ -26,10 +26,10 @@ export function createConflictView(path, mine, theirs, actions, decoded, wasEphe
         h('section', { class: 'conflict-side', 'data-testid': test }, h('h3', {}, title), value === null
             ? h('p', { class: 'quiet value-notice' }, visible(otherwise))
             : createLinesView(toLines(value), (row, line) => row.append(visible(line.text)), { label: title, class: 'code' }));
-    const heading = h('h2', { tabindex: -1 }, 'Another client changed this file');
+    const heading = h('h2', { tabindex: -1 }, wasEphemeral && !theirs ? 'This file has expired or was deleted' : 'Another client changed this file');
     queueMicrotask(() => heading.focus());
     return h('div', { class: 'conflict', 'data-testid': 'conflict' }, heading,
-        h('p', {}, theirs ? `${path} now has revision ${integer(theirs.revision)}. Your text is not saved yet.` : `${path} was deleted. Your text is not saved yet.`),
+        h('p', {}, theirs ? `${path} now has revision ${integer(theirs.revision)}. Your text is not saved yet.` : `${path} no longer exists. Your text is not saved yet.`),
         h('div', { class: 'conflict-sides' }, side('Yours, not saved', mine, 'yours'), side(theirs ? `Theirs, revision ${integer(theirs.revision)}` : 'Theirs', text, 'theirs', theirs ? decoded?.notice : 'Deleted.')),
         wasEphemeral && !theirs && h('p', { class: 'notice warning' }, 'The file was ephemeral. If you create it again, it has no lease and does not expire.'),
         text !== null && mine !== null && h('details', {}, h('summary', {}, 'Differences, from theirs to yours'), createDiffView(text, mine)),

@@ -5,8 +5,8 @@
 import { ApiError } from '../../api/http.js';
 import { toBase64 } from '../../lib/bytes.js';
 import { MAX_DECODED_BYTES } from '../../lib/compression.js';
-import { fill, h, set } from '../../lib/dom.js';
-import { integer } from '../../lib/format.js';
+import { fill, h, set, setText } from '../../lib/dom.js';
+import { integer, moment } from '../../lib/format.js';
 import { ask } from '../../lib/question.js';
 import { isCompressed } from '../../lib/value-format.js';
 import { countHidden, visible } from '../../lib/visible.js';
@@ -37,6 +37,10 @@ export class Editor {
     #original = null;
     /** Whether a save may have been sent. It can take effect at any time, so the original text then is a change too. */
     #mayHaveSaved = false;
+    /** The texts of the saves whose replies were lost. At most one of them can have replaced the expected revision. @type {string[]} */
+    #unconfirmed;
+    /** Whether the expected revision is ephemeral. */
+    #isEphemeral;
     #lineEnd = '\n';
     #saving = false;
     notes = h('div', { class: 'value-notes', role: 'status' });
@@ -46,7 +50,7 @@ export class Editor {
     file = h('input', { type: 'file', 'aria-label': 'Replace the value with a file', on: { change: () => void this.#saveFile() } });
     saveButton = h('button', { type: 'button', class: 'button primary', 'data-testid': 'save', on: { click: () => void this.#saveText() } }, 'Save');
     base = h('span', { class: 'quiet' });
-    lease = h('p', { class: 'notice', 'data-testid': 'editor-lease' }, 'This file is ephemeral. Saving keeps its lease, so it is still deleted when that expires.');
+    lease = h('p', { class: 'notice', 'data-testid': 'editor-lease' });
     conflict = h('div', { class: 'conflict-slot' });
     form = h('div', { class: 'editor-form' }, h('div', { class: 'value-notes' }, this.lease, this.notes), this.field, h('div', { class: 'editor-bar' }, this.saveButton,
         h('button', { type: 'button', class: 'button', 'data-testid': 'cancel', on: { click: () => void this.#cancel() } }, 'Cancel'), this.base, h('span', { class: 'spacer' }),
@@ -70,9 +74,11 @@ export class Editor {
         this.writer = this.compressed
             ? new CompressingWriter(app.http, app.session.current.value?.maxValueBytes) : new Writer(app.http);
         this.#wasJson = isJsonDocument(content.text);
-        this.lease.hidden = !file.ephemeral;
+        this.#drawLease(file);
         const draft = app.drafts.get(file.path);
         this.#revision = draft?.revision ?? file.revision;
+        this.#isEphemeral = draft?.ephemeral ?? file.ephemeral === true;
+        this.#unconfirmed = draft?.unconfirmed ?? [];
         this.#drawBase();
         const editable = content.notice ? { problem: content.notice } : toEditable(content.text);
         if (draft) {
@@ -125,9 +131,30 @@ export class Editor {
         return !this.field.hidden && (this.#mayHaveSaved || this.field.value !== this.#original);
     }
 
+    /** The part of a draft that describes the revision that it replaces. */
+    get #base() {
+        return { revision: this.#revision, ephemeral: this.#isEphemeral, unconfirmed: this.#unconfirmed };
+    }
+
+    /** Keeps the draft's text, which may come from an editor that was opened for this file in the meantime. */
+    #keepBase() {
+        const draft = this.app.drafts.get(this.path);
+        if (draft) {
+            this.app.drafts.set(this.path, { ...draft, ...this.#base });
+        }
+    }
+
+    /** @param {number} revision The revision that the next save replaces. */
+    #rebase(revision) {
+        this.#revision = revision;
+        this.#unconfirmed = [];
+        this.#keepBase();
+        this.#drawBase();
+    }
+
     #typed() {
         if (this.#isChanged) {
-            this.app.drafts.set(this.path, { revision: this.#revision, text: this.field.value, lineEnd: this.#lineEnd });
+            this.app.drafts.set(this.path, { ...this.#base, text: this.field.value, lineEnd: this.#lineEnd });
         } else {
             this.app.drafts.remove(this.path);
         }
@@ -159,8 +186,28 @@ export class Editor {
         if (this.#saving || this.conflict.firstChild || (file === null && !gone) || (file && file.revision <= this.#revision)) {
             return;
         }
-        this.#note(gone ? 'Another client deleted this file while you were editing it. When you save, you can decide what to do.'
-            : `Another client changed this file while you were editing it (revision ${integer(file?.revision)}). When you save, you will see both versions.`);
+        this.#drawLease(file);
+        this.#note(this.#describeChange(file));
+    }
+
+    /** @param {FileAnswer | null} file Null if it no longer exists. */
+    #describeChange(file) {
+        if (file === null) {
+            const cause = this.#isEphemeral ? 'This file expired or was deleted' : 'Another client deleted this file';
+            return `${cause} while you were editing it. When you save, you can decide what to do.`;
+        }
+        if (this.#unconfirmed.length > 0) {
+            return `This file now has revision ${integer(file.revision)}, which may be your last save. Save again to make sure.`;
+        }
+        return `Another client changed this file while you were editing it (revision ${integer(file.revision)}). When you save, you will see both versions.`;
+    }
+
+    /** @param {FileAnswer | null} file */
+    #drawLease(file) {
+        this.lease.hidden = !file?.ephemeral;
+        setText(this.lease, file?.expires === undefined
+            ? 'This file is ephemeral. Saving keeps its lease, so it is still deleted when that expires.'
+            : `This file expires at ${moment(file.expires)}. Saving keeps that deadline.`);
     }
 
     async #saveText() {
@@ -233,17 +280,15 @@ export class Editor {
         // The drafts also have the text of an editor that was opened for this file in the meantime.
         const draft = this.app.drafts.get(this.path);
         if (outcome.kind === 'done' && draft && draft.text !== typed) {
-            this.#continueAfter(outcome.revision, draft);
+            this.#continueAfter(outcome.revision);
         } else {
             this.#settle(outcome, value, mine);
         }
     }
 
-    /** Keeps the text that was typed during a save. @param {number} revision @param {import('../../model/drafts.js').Draft} draft */
-    #continueAfter(revision, draft) {
-        this.app.drafts.set(this.path, { ...draft, revision });
-        this.#revision = revision;
-        this.#drawBase();
+    /** Keeps the text that was typed during a save. @param {number} revision */
+    #continueAfter(revision) {
+        this.#rebase(revision);
         this.#note(`Saved as revision ${integer(revision)}. What you typed after that is not saved yet.`);
     }
 
@@ -255,7 +300,11 @@ export class Editor {
         } else if (outcome.kind === 'conflict') {
             void this.#showConflict(outcome, value, mine);
         } else if (outcome.kind === 'unknown') {
-            this.#note(`${outcome.message}. The change may or may not have been saved. Cancel to see the current file.`);
+            if (mine !== null && !this.#unconfirmed.includes(mine)) {
+                this.#unconfirmed.push(mine);
+                this.#keepBase();
+            }
+            this.#note(`${outcome.message}. The change may or may not have been saved. Save again to make sure.`);
         } else {
             this.#note(outcome.message);
         }
@@ -279,6 +328,17 @@ export class Editor {
             fill(this.conflict);
             this.form.hidden = false;
         };
+        if (current && this.#unconfirmed.some((text) => text === decoded?.text)) {
+            // The file has the text of an earlier save whose reply was lost, so no other client's change is at stake.
+            leave();
+            this.#rebase(current.revision);
+            if (mine === decoded?.text) {
+                this.#settle({ kind: 'done', revision: current.revision }, value, mine);
+            } else {
+                await this.#save(value, mine);
+            }
+            return;
+        }
         fill(this.conflict, createConflictView(this.path, mine, current, {
             takeTheirs: () => this.done(),
             keepEditing: () => {
@@ -288,12 +348,13 @@ export class Editor {
             },
             useMine: () => {
                 leave();
-                this.#revision = current?.revision ?? 0;
-                this.#drawBase();
+                this.#isEphemeral = current?.ephemeral === true;
+                this.#drawLease(current);
+                this.#rebase(current?.revision ?? 0);
                 void this.#save(value, mine);
             },
-        }, decoded, !this.lease.hidden));
-        this.app.announcer.say('Not saved: the file was changed by another client');
+        }, decoded, this.#isEphemeral));
+        this.app.announcer.say('Not saved: the file has changed');
     }
 
     #drawBase() {

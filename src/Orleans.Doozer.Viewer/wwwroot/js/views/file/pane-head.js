@@ -34,6 +34,7 @@ export class PaneHead {
     #size = h('span');
     #encoding = h('span');
     #changed = h('span', { 'data-testid': 'file-changed' });
+    #expires = h('span', { 'data-testid': 'file-expires' });
     #save = h('a', { class: 'icon-button', download: '', 'aria-label': 'Save the value as a file', title: 'Save the value as a file' }, icon('download'));
 
     /**
@@ -65,13 +66,15 @@ export class PaneHead {
             fill(this.element, this.#title(state), unescaped, content.kind === 'file' && this.#facts(state), hasTabs(state) && this.#tabs(state));
         }
         if (content.kind === 'file') {
-            const { revision, length, encoding, time, author } = content.file;
+            const { revision, length, encoding, time, author, expires } = content.file;
             this.#tellRevision(state.path, revision);
             setText(this.#size, bytes(length));
             set(this.#size, 'title', `${integer(length)} bytes`);
             const plain = encoding === 'text' ? 'UTF-8 text' : 'binary';
             setText(this.#encoding, format === 'plain' ? plain : format);
             fill(this.#changed, time === undefined ? '' : `changed ${moment(time)}`, author !== undefined && ' by ', author !== undefined && visible(author));
+            setText(this.#expires, expires === undefined ? '' : `expires ${moment(expires)}`);
+            this.#expires.hidden = expires === undefined;
             set(this.#save, 'href', rawLink(state.path, revision));
         }
     }
@@ -113,7 +116,8 @@ export class PaneHead {
         const edits = canWrite && revision === null && !editing;
         const restores = canWrite && revision !== null;
         return h('div', { class: 'pane-facts' }, h('span', {}, 'revision ', this.#revision), this.#size, this.#encoding, this.#changed,
-            content.kind === 'file' && content.file.ephemeral && h('span', { class: 'tag', title: 'The file is deleted when its lease expires' }, 'ephemeral'),
+            content.kind === 'file' && content.file.ephemeral && h('span', { class: 'tag', title: 'The file is deleted when its lease or TTL expires' }, 'ephemeral'),
+            this.#expires,
             h('span', { class: 'spacer' }), this.#save,
             restores && h('button', { class: 'button small', type: 'button', 'data-testid': 'put-back', on: { click: this.actions.restore } }, 'Restore this version'),
             edits && !encrypted && h('button', { class: 'button small', type: 'button', 'data-testid': 'edit', on: { click: this.actions.edit } }, icon('edit'), 'Edit'),

@@ -2,8 +2,8 @@
 // Putting back what a file was at a revision: the comparison first, then one step that names what it replaces.
 
 import { ApiError } from '../../api/http.js';
-import { toBase64 } from '../../lib/bytes.js';
-import { openDialog } from '../../lib/dialog.js';
+import { toBase64, toBytes } from '../../lib/bytes.js';
+import { openDialog, revealFailure } from '../../lib/dialog.js';
 import { fill, h } from '../../lib/dom.js';
 import { integer } from '../../lib/format.js';
 import { visible } from '../../lib/visible.js';
@@ -11,7 +11,13 @@ import { ABSENT, decodeValue } from '../../model/decoded-value.js';
 import { createComparisonNotice } from './comparison-notice.js';
 import { createDiffView } from './diff-view.js';
 
-/** @typedef {import('../../main.js').App} App */
+/**
+ * @typedef {import('../../main.js').App} App
+ * @typedef {{ revision: number, value: Uint8Array | null, ephemeral?: boolean, tombstone?: boolean }} State
+ */
+
+/** @type {State} */
+const MISSING = { revision: 0, value: null };
 
 /**
  * @param {App} app
@@ -34,14 +40,20 @@ export function openRestore(app, path, revision, done) {
     async function compare() {
         button.disabled = true;
         try {
-            const [now, then] = await Promise.all([readNow(app, path), app.http.raw(path, revision)]);
+            const [now, then] = await Promise.all([readNow(app, path), read(app, path, { revision })]);
+            const obstacle = findObstacle(now, then);
+            if (obstacle !== null) {
+                fill(comparison, h('p', { class: 'notice warning' }, obstacle));
+                return;
+            }
             replaced = now.revision;
+            const restored = then.tombstone ? null : then.value;
             const before = now.value === null ? ABSENT : await decodeValue(path, now.value);
-            const after = await decodeValue(path, then);
-            fill(comparison, h('p', {}, now.value === null ? 'The file is deleted now. This creates it again:' : `What changes from now (revision ${integer(now.revision)}):`),
+            const after = restored === null ? ABSENT : await decodeValue(path, restored);
+            fill(comparison, h('p', {}, describeRestore(now, then)),
                 createComparisonNotice(before, after) ?? (before.text === null || after.text === null
                     ? h('p', { class: 'empty' }, 'A binary value.') : createDiffView(before.text, after.text)));
-            button.disabled = now.value !== null && before.text !== null && toBase64(now.value) === toBase64(then);
+            button.disabled = now.value !== null && restored !== null && before.text !== null && toBase64(now.value) === toBase64(restored);
         } catch (error) {
             tell(error);
         }
@@ -59,6 +71,7 @@ export function openRestore(app, path, revision, done) {
         } catch (error) {
             await compare();
             tell(error);
+            revealFailure(note);
         }
     }
 
@@ -72,14 +85,58 @@ export function openRestore(app, path, revision, done) {
     }
 }
 
-/** @param {App} app @param {string} path @returns {Promise<{ revision: number, value: Uint8Array | null }>} */
+/**
+ * Returns the reason for which the node would refuse the restore, or null.
+ * @param {State} now
+ * @param {State} then
+ * @returns {string | null}
+ */
+function findObstacle(now, then) {
+    if (then.ephemeral && !then.tombstone) {
+        return 'This version cannot be restored, because it was ephemeral and the copy would never expire. To keep its value, create a new file.';
+    }
+    if (now.ephemeral && !now.tombstone) {
+        return 'This version cannot be restored, because the file is ephemeral now. Edit the file, or wait until it is gone.';
+    }
+    if (then.tombstone && now.value === null) {
+        return 'There is nothing to restore: this version is a cleared grain state, and the file is deleted now.';
+    }
+    return null;
+}
+
+/**
+ * @param {State} now
+ * @param {State} then
+ * @returns {string}
+ */
+function describeRestore(now, then) {
+    if (then.tombstone) {
+        return 'This version is a cleared grain state, so restoring it deletes the file:';
+    }
+    if (now.value === null) {
+        return 'The file is deleted now. This creates it again:';
+    }
+    return `What changes from now (revision ${integer(now.revision)}):`;
+}
+
+/**
+ * @param {App} app
+ * @param {string} path
+ * @param {{ revision: number } | { fresh: true }} when
+ * @returns {Promise<State>}
+ */
+async function read(app, path, when) {
+    const file = await app.http.get('/api/file', { path, ...when });
+    return { ...file, value: file.truncated ? await app.http.raw(path, file.at) : toBytes(file) };
+}
+
+/** @param {App} app @param {string} path @returns {Promise<State>} */
 async function readNow(app, path) {
     try {
-        const { revision } = await app.http.get('/api/file', { path, fresh: 'true' });
-        return { revision, value: await app.http.raw(path, revision) };
+        return await read(app, path, { fresh: true });
     } catch (error) {
         if (error instanceof ApiError && error.status === 404) {
-            return { revision: 0, value: null };
+            return MISSING;
         }
         throw error;
     }
