@@ -166,6 +166,86 @@ public sealed class ModuleTests(ModulePage shared) : IClassFixture<ModulePage>
         return results === 'complete,tooLarge,refused' ? '' : results;
         """);
 
+    [SkippableFact]
+    public Task Readable_DifferentNames_LookDifferent() => RunAsync(
+        """
+        const { readable } = await import('/js/lib/readable.js');
+        const parts = ['', 'a', '%61', '%20', '%C2%A0', '%09', '%0A', '%250A', '%2F', '%2f', '%FF', '%FE', '%E2%80%8B'];
+        const names = new Set(parts.flatMap(a => parts.flatMap(b => parts.map(c => a + b + c))));
+        const seen = new Map();
+        for (const name of names) {
+            const shown = document.createElement('p');
+            shown.append(readable(name));
+            shown.querySelectorAll('.marked-space').forEach(space => space.replaceWith('_'));
+            const look = `${shown.querySelector('.unescaped') !== null} ${shown.textContent.replace(/\s+/g, ' ').trim()}`;
+            if (seen.has(look)) { return `${name} looks like ${seen.get(look)}`; }
+            seen.set(look, name);
+        }
+        return '';
+        """);
+
+    [SkippableFact]
+    public Task Socket_NodeStaysUnready_KeepsItsPhaseBetweenQuestions() => RunAsync(
+        """
+        const { Socket } = await import('/js/api/socket.js');
+        const phases = [];
+        let questions = 0;
+        const asked = Promise.withResolvers();
+        const ask = async () => {
+            if (++questions === 2) { asked.resolve(); }
+            return 'waiting';
+        };
+        const socket = new Socket({ received() {}, ask });
+        socket.phase.follow(phase => phases.push(phase));
+        const real = WebSocket;
+        globalThis.WebSocket = class { constructor() { queueMicrotask(() => this.onclose({ code: 1006 })); } };
+        socket.start();
+        globalThis.WebSocket = real;
+        await asked.promise;
+        const seen = phases.join();
+        socket.stop();
+        return seen === 'stopped,connecting,reconnecting,waiting' ? '' : seen;
+        """);
+
+    [SkippableFact]
+    public Task Command_FailsAfterItsDialogWasClosed_ShowsTheDialogAgain() => RunAsync(
+        """
+        const { Command } = await import('/js/lib/command.js');
+        const { openDialog } = await import('/js/lib/dialog.js');
+        const command = new Command();
+        const dialog = openDialog('Release?', command.element);
+        const send = async () => {
+            dialog.close();
+            throw new Error('no quorum');
+        };
+        await command.run(document.createElement('button'), { progress: 'Releasing', failure: 'Not released' }, send);
+        const isShown = dialog.open;
+        dialog.close();
+        return isShown ? '' : 'the failure is not shown';
+        """);
+
+    [SkippableFact]
+    public Task Values_EmptyOrWithCrlfOrOfSimilarSize_AreDescribedExactly() => RunAsync(
+        """
+        const { bytes } = await import('/js/lib/format.js');
+        const { ABSENT } = await import('/js/model/decoded-value.js');
+        const { createComparisonNotice } = await import('/js/views/file/comparison-notice.js');
+        const { ValueView } = await import('/js/views/file/value-view.js');
+        const warns = value => {
+            const view = new ValueView(null);
+            view.show({ encoding: 'text', value, length: value.length, truncated: false });
+            return view.notes.querySelector('.warning') !== null;
+        };
+        const failures = [
+            bytes(10.1 * 2 ** 20) === bytes(10.2 * 2 ** 20) && 'two sizes look the same',
+            createComparisonNotice({ text: '' }, ABSENT) === null && 'the deletion of an empty file is no change',
+            createComparisonNotice({ text: '' }, { text: '' }) !== null && 'two empty files differ',
+            warns('a\r\nb\r\n') && 'CRLF has a warning',
+            !(warns('a\r\nb\n') && warns('a\rb\r\n')) && 'a stray carriage return has no warning',
+        ];
+        return failures.filter(Boolean).join();
+        """);
+
     /// <summary>Runs a function body in the page. The function returns a description of any failure.</summary>
     private async Task RunAsync(string body)
     {

@@ -25,7 +25,7 @@ export function bytes(length) {
         size /= 1024;
         unit++;
     }
-    return unit === 0 ? `${integer(length)} ${length === 1 ? 'byte' : 'bytes'}` : `${size.toFixed(size < 10 ? 1 : 0)} ${UNITS[unit]}`;
+    return unit === 0 ? `${integer(length)} ${length === 1 ? 'byte' : 'bytes'}` : `${Number(size.toFixed(1))} ${UNITS[unit]}`;
 }
 
 /**

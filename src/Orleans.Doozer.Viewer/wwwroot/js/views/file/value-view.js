@@ -87,10 +87,12 @@ export class ValueView {
 
     /** @param {Value} value @param {Mode} mode */
     #drawNotes(value, mode) {
-        const hidden = value.encoding === 'text' && mode !== 'hex' ? countHidden(contentOf(value)) : 0;
+        const isText = value.encoding === 'text' && mode !== 'hex';
+        const hidden = isText ? countHidden(textOf(value)) : 0;
         fill(this.notes,
             value.truncated && h('p', { class: 'notice' }, `Showing only the beginning of ${size(value.length)}. `,
                 h('button', { type: 'button', class: 'button small', on: { click: () => void this.#all() } }, 'Load all')),
+            isText && hasCrlf(contentOf(value)) && h('p', { class: 'notice' }, 'The lines end with CRLF.'),
             hidden > 0 && h('p', { class: 'notice warning' },
                 `${plural(hidden, 'character')} that ${hidden === 1 ? 'is' : 'are'} invisible or would reverse the text ${hidden === 1 ? 'is' : 'are'} marked.`));
     }
@@ -124,9 +126,20 @@ export class ValueView {
         if (mode === 'hex') {
             return hexView(value.bytes ?? toBytes(value));
         }
-        const lines = toLines(mode === 'json' ? this.#json ?? '' : contentOf(value));
+        const lines = toLines(mode === 'json' ? this.#json ?? '' : textOf(value));
         return createLinesView(lines, mode === 'json' ? renderJson : renderText, { label: mode === 'json' ? 'Value as JSON' : 'Value as text', class: 'code' });
     }
+}
+
+/** Determines whether every line ends with CRLF. Where the endings are mixed, each carriage return is marked. @param {string} text */
+const hasCrlf = (text) => text.includes('\r\n') && !/(?<!\r)\n/.test(text);
+
+/** @param {Value} value */
+function textOf(value) {
+    const text = contentOf(value);
+
+    // A preview can end between the two characters.
+    return hasCrlf(text) ? text.replace(value.truncated ? /\r(?=\n|$)/g : /\r(?=\n)/g, '') : text;
 }
 
 /** @param {HTMLElement} row @param {Line} line */
