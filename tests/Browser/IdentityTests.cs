@@ -68,6 +68,11 @@ public sealed class IdentityTests(Browser browser, SharedWritableNode node)
         await page.Button("Sign out").ClickAsync();
         await page.GetByTestId("secret").WaitForAsync();
         await RequireConcealedAsync();
+        await page.SignInAsync(Site.ReadWrite);
+        await Expect(page.GetByTestId("filter")).ToHaveValueAsync("Contoso");
+        await Expect(page.Value()).ToContainTextAsync("the offer");
+
+        await page.Button("Sign out").ClickAsync();
         await page.SignInAsync(next.ToString());
         await Expect(page.GetByTestId("filter")).ToHaveValueAsync("");
         await RequireConcealedAsync();
@@ -75,11 +80,11 @@ public sealed class IdentityTests(Browser browser, SharedWritableNode node)
             "() => new Promise(arrived => { addEventListener('popstate', () => arrived()); history.back(); })");
         await RequireConcealedAsync();
 
+        // The lists add their search to the address in this way.
+        await page.EvaluateAsync("() => history.replaceState(history.state, '', '?search=Contoso')");
         await page.Button("Sign out").ClickAsync();
-        await page.SignInAsync(Site.ReadWrite);
-        await Expect(page.GetByTestId("path")).ToHaveTextAsync("/addressed/ContosoPlan");
-        await page.GoForwardAsync();
-        await Expect(page.GetByTestId("filter")).ToHaveValueAsync("Contoso");
+        await page.GetByTestId("secret").WaitForAsync();
+        await RequireConcealedAsync();
         Assert.Empty(site.Faults);
 
         async Task RequireConcealedAsync()

@@ -77,11 +77,14 @@ export class Router {
         if (owner === undefined) {
             return;
         }
+        const page = inStore(pageLink(parseLink(new URL(location.href)).view));
         if (owner === this.#user) {
             history.replaceState({ ...history.state, owner, concealed: undefined }, '', concealed);
+        } else if (this.#user !== null) {
+            // The entry changes its owner, because a view can add this user's search to it.
+            history.replaceState({ owner: this.#user }, '', page);
         } else if (concealed === undefined) {
-            const { view } = parseLink(new URL(location.href));
-            history.replaceState({ owner, concealed: currentAddress() }, '', inStore(pageLink(view)));
+            history.replaceState({ owner, concealed: currentAddress() }, '', page);
         }
     }
 
