@@ -9,6 +9,9 @@ internal static class StreamAdvice
         "if the handler hangs, first discard by its ID any queued batch that would make it hang again, and then restart its "
         + "silo; a discard alone interrupts no running handler";
 
+    private const string UnknownCause =
+        $"{FailureHints.UnknownCause}, so the batch may be healthy; set DOOZER_ENCRYPTION_KEY_FILE, or read the silos' logs";
+
     /// <summary>Suggests the batch that explains a stream's problem. Unlike a stream's name, its ID is unique.</summary>
     internal static string? AfterList(StreamReport stream, string program)
     {
@@ -40,6 +43,10 @@ internal static class StreamAdvice
         {
             yield return $"a subscriber has no room for its writes, so {FailureHints.RoomRemedy}";
         }
+        else if (batch is { IsWaiting: true, HasUnknownCause: true })
+        {
+            yield return UnknownCause;
+        }
         else if (batch.IsWaiting)
         {
             yield return "the batch waits for its subscriber, whose handler may be busy with an earlier batch";
@@ -63,9 +70,12 @@ internal static class StreamAdvice
         }
     }
 
-    internal static string DescribeWait(StreamReport stream) => stream.Stuck is { LacksRoom: true }
-        ? $"a subscriber of {stream.Stream} has no room for its writes, so {FailureHints.RoomRemedy}"
-        : $"a subscriber of {stream.Stream} does not answer; {Hang}";
+    internal static string DescribeWait(StreamReport stream) => stream.Stuck switch
+    {
+        { LacksRoom: true } => $"a subscriber of {stream.Stream} has no room for its writes, so {FailureHints.RoomRemedy}",
+        { HasUnknownCause: true } => $"a batch of {stream.Stream} waits; {UnknownCause}",
+        _ => $"a subscriber of {stream.Stream} does not answer; {Hang}",
+    };
 
     /// <summary>Explains how to release a subscriber that has not answered for a batch, or returns null.</summary>
     internal static string? DescribeHang(BatchReport? batch) => batch?.Failure?.IsUnanswered() == true ? Hang : null;

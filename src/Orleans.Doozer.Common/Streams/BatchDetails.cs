@@ -79,6 +79,9 @@ internal sealed class BatchDetails
     /// <summary>Gets why some or all events are missing, or null.</summary>
     public string? Problem { get; }
 
+    /// <inheritdoc cref="BatchReport.Publication"/>
+    internal DateTimeOffset? Publication => _batch.Publication;
+
     private static string? FindTraceId(ReadOnlyMemory<byte> context)
     {
         if (context.IsEmpty || WireJson.Read(context) is not { ValueKind: JsonValueKind.Object } entries)

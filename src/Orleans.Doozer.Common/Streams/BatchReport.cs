@@ -26,7 +26,7 @@ internal sealed class BatchReport(StreamPath location, DoozerEntry file)
     };
 
     /// <summary>Gets the time of publication. A failed batch without a record has the time of its failure instead.</summary>
-    public DateTimeOffset? Published { get; internal set; } = file.Time;
+    public DateTimeOffset? Published => Publication ?? FailedAt;
 
     /// <inheritdoc cref="StreamPath.Due"/>
     public DateTimeOffset? Due => location.Due;
@@ -35,6 +35,11 @@ internal sealed class BatchReport(StreamPath location, DoozerEntry file)
 
     /// <summary>Gets the newest record's first unanswered failure, or else its first. It is null without a readable record.</summary>
     public Failure? Failure { get; internal set; }
+
+    /// <summary>Gets or sets the time of publication, which for a failed batch only a readable record has.</summary>
+    internal DateTimeOffset? Publication { get; set; } = location.IsFailed ? null : file.Time;
+
+    internal DateTimeOffset? FailedAt { get; } = location.IsFailed ? file.Time : null;
 
     internal StreamPath Location => location;
 
@@ -51,13 +56,16 @@ internal sealed class BatchReport(StreamPath location, DoozerEntry file)
     internal bool IsOverdue { get; init; }
 
     /// <summary>Gets whether the batch is queued, and a silo has recorded that a subscriber fails to handle it.</summary>
-    internal bool IsBlocking => !IsFailed && Records.Count > 0 && !IsWaiting;
+    internal bool IsBlocking => !IsFailed && Failure is not null && !IsWaiting;
 
     /// <summary>
-    /// Gets whether the batch is queued for a subscriber that does not answer, or that lacks room. That says nothing against the
-    /// batch, because a handler may be slow, or hang on an earlier one.
+    /// Gets whether the batch is queued for a subscriber that does not answer, that lacks room, or whose problem is unknown. That
+    /// says nothing against the batch, because a handler may be slow, or hang on an earlier one.
     /// </summary>
-    internal bool IsWaiting => !IsFailed && (Failure?.IsUnanswered() == true || LacksRoom);
+    internal bool IsWaiting => !IsFailed && (Failure?.IsUnanswered() == true || LacksRoom || HasUnknownCause);
+
+    /// <summary>Gets whether the batch's newest record is encrypted or damaged, and its name does not tell the cause.</summary>
+    internal bool HasUnknownCause => Records.Count > 0 && Failure is null && !LacksRoom;
 
     /// <summary>
     /// Gets whether the batch waits for room. The name of its record tells that even without the encryption key.

@@ -12,6 +12,9 @@ internal static class FailureHints
     public const string OverdueRemedy =
         "check that a silo of a release with delayed events runs and adds this provider; its log has any other cause";
 
+    /// <summary>Explains a batch that <see cref="BatchReport.HasUnknownCause"/>.</summary>
+    public const string UnknownCause = "the recorded cause is encrypted or damaged";
+
     /// <summary>Determines whether the subscriber may still be running, in which case a discard does not release it.</summary>
     public static bool IsUnanswered(this Failure failure) => failure.Cause is FailureCause.Slow or FailureCause.TimedOut;
 

@@ -61,7 +61,7 @@ internal sealed record StreamSelector(string? Batch = null, string? Stream = nul
 
     /// <summary>
     /// Returns the batches to delete. Queued batches are mostly healthy, so by default they are taken only if they are named, or
-    /// block the named stream for a readable reason. All streams give only their failed batches, because an outage blocks many.
+    /// block the named stream. All streams give only their failed batches, because an outage blocks many.
     /// A delayed batch is no part of a backlog, and is taken only if it is named.
     /// </summary>
     public List<SelectedBatch> FindToDiscard(IEnumerable<StreamReport> streams, bool includesQueued)
@@ -78,8 +78,7 @@ internal sealed record StreamSelector(string? Batch = null, string? Stream = nul
         }
 
         var isOneStream = Stream is not null && StreamName.IsKnown(Stream);
-        return batches.FindAll(
-            selected => selected.Batch.IsFailed || (isOneStream && selected.Batch is { IsBlocking: true, Failure: not null }));
+        return batches.FindAll(selected => selected.Batch.IsFailed || (isOneStream && selected.Batch.IsBlocking));
     }
 
     private static string GlobOf(string? name) => string.IsNullOrEmpty(name) ? "*" : DoozerPath.Escape(name);

@@ -155,7 +155,7 @@ internal sealed class StreamSurvey(StreamValueDecoder decode, DateTimeOffset now
         {
             batch.Records = records.Paths;
             batch.Failure = records.Failure;
-            batch.Published = records.Published ?? batch.Published;
+            batch.Publication = records.Published ?? batch.Publication;
         }
     }
 

@@ -174,6 +174,20 @@ public sealed class StreamsCommandTests : EncryptionTest
     }
 
     [Fact]
+    public async Task Commands_CauseIsEncrypted_AdviseNoDiscardAndAskBeforeOne()
+    {
+        string queued = await AppendAsync(Files.QueueOf(0), [.. "doozer:jwe:batch"u8]);
+        await AppendAsync(Files.BlockagesOf(queued), [.. "doozer:jwe:record"u8]);
+
+        CommandResult[] reports = [await RunAsync("streams"), await RunAsync("streams", "show", IdOf(queued))];
+        CommandResult discard = await RunAsync("streams", "discard", IdOf(queued));
+
+        Assert.All(reports, result => Assert.Contains(FailureHints.UnknownCause, result.Error, StringComparison.Ordinal));
+        Assert.All(reports, result => Assert.DoesNotContain("discard", result.Error, StringComparison.Ordinal));
+        Assert.Equal((2, true), (discard.ExitCode, Store.Current.Stat(queued).IsFile));
+    }
+
+    [Fact]
     public async Task Retry_AnotherOperatorTakesOneBatchMeanwhile_RetriesOnlyTheOthers()
     {
         string taken = await FailAsync(await PublishAsync("a"), "no tax rate");

@@ -77,18 +77,18 @@ public sealed class StreamSurveyTests
     }
 
     [Theory]
-    [InlineData("""[{"cause":"Slow","reason":"slow"}]""", "waiting")]
-    [InlineData("""[{"cause":"TimedOut","reason":"hangs"}]""", "waiting")]
-    [InlineData("""[{"cause":"Rejected","reason":"bad"},{"cause":"Slow","reason":"slow"}]""", "waiting")]
-    [InlineData("junk", "blocking")]
-    public void Discard_NoReasonIsKnownAgainstABatch_TakesItOnlyByIdOrWithTheBacklog(string failures, string state)
+    [InlineData("""[{"cause":"Slow","reason":"slow"}]""")]
+    [InlineData("""[{"cause":"TimedOut","reason":"hangs"}]""")]
+    [InlineData("""[{"cause":"Rejected","reason":"bad"},{"cause":"Slow","reason":"slow"}]""")]
+    [InlineData("junk")]
+    public void Discard_NoReasonIsKnownAgainstABatch_TakesItOnlyByIdOrWithTheBacklog(string failures)
     {
         var streams = Survey(
             Batch("0/02", "a", age: 90), File("blocked/0/02/09", Encoding.UTF8.GetBytes($$"""{"failures":{{failures}}}""")));
         var stream = new StreamSelector(Stream: "orders/a");
 
-        Assert.Equal(("blocked", state), (streams[0].Status, streams[0].Batches[0].State));
-        Assert.Equal(state == "waiting", streams[0].BlockedBy is null);
+        Assert.Equal(("blocked", "waiting"), (streams[0].Status, streams[0].Batches[0].State));
+        Assert.Null(streams[0].BlockedBy);
         Assert.Empty(stream.FindToDiscard(streams, includesQueued: false));
         Assert.Single(stream.FindToDiscard(streams, includesQueued: true));
         Assert.Single(new StreamSelector(Batch: "2").FindToDiscard(streams, includesQueued: false));
