@@ -64,17 +64,33 @@ internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout, TimeProvide
         return mostRecent is null ? null : await mostRecent.CountLocksAsync(mostRecent.Report!.Revision, cancellationToken);
     }
 
-    /// <summary>Reads the stream providers on the most up-to-date node; returns null if no node has joined.</summary>
-    /// <exception cref="CommandException">That node fails.</exception>
-    internal async Task<List<StreamBacklog>?> ReadStreamsAsync(string store, CancellationToken cancellationToken) =>
-        FindMostRecent() is { } mostRecent ? await mostRecent.ReadStreamsAsync(store, cancellationToken) : null;
+    /// <summary>Reads the store's streams, jobs and access tokens on the most up-to-date node.</summary>
+    internal async Task<StoreInspection> InspectAsync(string store, CancellationToken cancellationToken)
+    {
+        var inspection = new StoreInspection(store, time.GetUtcNow());
+        if (uri.Identity is { IsToken: true })
+        {
+            inspection.Skip("only the files that the access token may read were examined");
+        }
 
-    /// <summary>Reads the stream providers of another store that the nodes serve, like <see cref="ReadStreamsAsync"/>.</summary>
-    internal async Task<List<StreamBacklog>?> ReadOtherStreamsAsync(string store, CancellationToken cancellationToken)
+        if (FindMostRecent() is { } mostRecent)
+        {
+            await inspection.ReadAsync(mostRecent, cancellationToken);
+        }
+        else
+        {
+            inspection.Skip("no node that has its data has answered");
+        }
+
+        return inspection;
+    }
+
+    /// <summary>Inspects another store that the nodes serve, like <see cref="InspectAsync"/>.</summary>
+    internal async Task<StoreInspection> InspectOtherAsync(string store, CancellationToken cancellationToken)
     {
         using var other = new ClusterSurvey(uri with { Store = store }, timeout, time);
         await other.QueryNewAsync(GetAddressesByStore()[store], cancellationToken);
-        return await other.ReadStreamsAsync(store, cancellationToken);
+        return await other.InspectAsync(store, cancellationToken);
     }
 
     /// <summary>Queries the nodes that have responded again, and rereads the membership files.</summary>

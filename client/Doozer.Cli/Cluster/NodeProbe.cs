@@ -31,7 +31,8 @@ internal sealed class NodeProbe(DoozerUri uri, ServerAddress address, TimeSpan t
     /// <summary>The outcome of the last query, as plain data.</summary>
     internal NodeAnswer Answer => new(address, Report, Reason) { IsRefusal = Rejection is not null };
 
-    private IDoozer Client => field ??= new CommandChannel(SendAsync).Client;
+    /// <summary>Gets a client for reads. The node must have just responded.</summary>
+    internal IDoozer Client => field ??= new CommandChannel(SendAsync).Client;
 
     /// <summary>
     /// Queries the node's status, reusing the previous connection if it is open. A failure of the node is recorded in
@@ -76,10 +77,6 @@ internal sealed class NodeProbe(DoozerUri uri, ServerAddress address, TimeSpan t
     internal Task<LockCounts> CountLocksAsync(long revision, CancellationToken cancellationToken) =>
         LockCounts.ReadAsync(Client, revision, cancellationToken);
 
-    /// <summary>Reads the totals of the stream providers. The node must have just responded.</summary>
-    internal Task<List<StreamBacklog>> ReadStreamsAsync(string store, CancellationToken cancellationToken) =>
-        StreamBacklog.ReadAsync(Client, store, Report!.Revision, time.GetUtcNow(), cancellationToken);
-
     /// <inheritdoc/>
     public async Task<bool> ReachesQuorumAsync(CancellationToken cancellationToken)
     {
@@ -104,7 +101,8 @@ internal sealed class NodeProbe(DoozerUri uri, ServerAddress address, TimeSpan t
     /// <inheritdoc/>
     public void Dispose() => connection?.Dispose();
 
-    private Task<Response> SendAsync(Request request, CancellationToken cancellationToken)
+    /// <summary>Sends a request to a node that has just responded, and returns a server error as a response.</summary>
+    internal Task<Response> SendAsync(Request request, CancellationToken cancellationToken)
     {
         WireConnection asked = connection ?? throw new InvalidOperationException("the node has not answered");
         var node = new CompatibleConnection(asked, time, static (_, _) => { });

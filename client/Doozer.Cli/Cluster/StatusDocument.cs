@@ -51,8 +51,26 @@ internal sealed record StatusDocument(
     /// <summary>The stream providers of all stores.</summary>
     public IReadOnlyList<StreamBacklog>? Streams { get; init; }
 
-    internal static string Of(StoreStates stores, LockCounts? locks = null, IReadOnlyList<StreamBacklog>? streams = null) =>
-        (Describe(stores, locks) with { Streams = streams }).ToJson();
+    /// <summary>The stream providers, jobs and access tokens of all stores that need attention.</summary>
+    public IReadOnlyList<StoreWarning>? Warnings { get; init; }
+
+    /// <summary>The reasons why <see cref="Warnings"/> may be incomplete.</summary>
+    public IReadOnlyList<string>? Unexamined { get; init; }
+
+    internal static string Of(StoreStates stores, LockCounts? locks = null) => Describe(stores, locks).ToJson();
+
+    internal static string Of(StoreStates stores, LockCounts? locks, List<StoreInspection> inspections)
+    {
+        StatusDocument document = Describe(stores, locks) with
+        {
+            Streams = inspections.Exists(store => store.Providers is not null)
+                ? [.. inspections.SelectMany(store => store.Providers ?? [])]
+                : null,
+            Warnings = [.. inspections.SelectMany(store => store.Warnings.Listed)],
+            Unexamined = [.. inspections.SelectMany(store => store.Gaps)],
+        };
+        return document.ToJson();
+    }
 
     /// <summary>Returns the document for a cluster whose state could not be read. It has the same fields as any other.</summary>
     internal static string OfFailure(string error, IReadOnlyList<NodeAnswer> unanswered) =>

@@ -6,7 +6,7 @@ namespace Doozer.Cli.Cluster;
 /// <summary>Formats the cluster's state as human-readable text.</summary>
 internal static class StatusText
 {
-    internal static string Of(StoreStates stores, LockCounts? locks = null, string streamLines = "")
+    internal static string Of(StoreStates stores, LockCounts? locks = null, string warningLines = "")
     {
         ClusterState state = stores.Selected;
         string[] zone = state.Nodes.Any(node => node.Zone.Length > 0) ? ["ZONE"] : [];
@@ -41,7 +41,7 @@ internal static class StatusText
                 + $"{ServerError.Printable(nodes.First().Reason)}\n");
         string remedyLine = stores.WorstKnown.Remedy is { } remedy ? remedy + "\n" : "";
         return $"{Heading(state)}{table}{string.Concat(problems)}{DataWarningsOf(state)}{CapacityOf(stores)}{warningLine}"
-            + $"{Of(locks)}{streamLines}{ListOf(stores)}{stores.Summary}\n{remedyLine}{notices}";
+            + $"{Of(locks)}{warningLines}{ListOf(stores)}{stores.Summary}\n{remedyLine}{notices}";
     }
 
     /// <summary>Lists the voter slots with their holders, then the nodes without a slot.</summary>
@@ -90,10 +90,8 @@ internal static class StatusText
             : $"{Number(uptime.Seconds)}s";
     }
 
-    private static string DataWarningsOf(ClusterState state) => string.Concat(state.Nodes
-        .Where(node => node.Report is { DataWarning.Length: > 0 })
-        .GroupBy(node => node.Report!.DataWarning, node => state.Short(node.Id))
-        .Select(nodes => $"{string.Join(", ", nodes)}: {ServerError.Printable(nodes.Key)}\n"));
+    private static string DataWarningsOf(ClusterState state) =>
+        string.Concat(ClusterNotices.OfDataDirectories(state, node => state.Short(node.Id)).Select(line => $"{line}\n"));
 
     private static string CapacityOf(StoreStates stores) => string.Concat(stores.All
         .Where(store => store.State?.Capacity is not null)

@@ -23,9 +23,9 @@ internal sealed class StreamBacklog(string store, StreamFiles files, StreamTotal
 
     public bool Overdue => totals.IsOverdue;
 
-    /// <summary>Gets why the provider needs attention, or null.</summary>
-    internal string? Problem =>
-        totals.Problem is { } problem ? $"provider {files.Root[(OrleansFiles.Streams.Length + 1)..]}: {problem}" : null;
+    public bool Blocked => totals.IsBlocked;
+
+    internal void AddTo(StoreWarnings warnings) => warnings.AddProvider(files, totals);
 
     /// <summary>Reads the providers that the caller may see at a revision that the node has, which needs no quorum.</summary>
     internal static async Task<List<StreamBacklog>> ReadAsync(
@@ -39,7 +39,8 @@ internal sealed class StreamBacklog(string store, StreamFiles files, StreamTotal
             {
                 var files = StreamFiles.At(root);
                 StreamTotals[] queues = await StreamTotals.ReadAsync(directories, files, now, cancellationToken);
-                providers.Add(new(store, files, StreamTotals.Sum(queues)));
+                StreamTotals sum = await StreamTotals.SummarizeAsync(directories, files, queues, cancellationToken);
+                providers.Add(new(store, files, sum));
             }
         }
 

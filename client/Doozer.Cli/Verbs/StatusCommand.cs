@@ -29,8 +29,8 @@ internal sealed class StatusCommand : Verb
 
         One line for each store shows its use, its limit, and whether size, memory or disk
         sets that limit. A warning names the remedy before any write is refused; it counts
-        the room that a backlog of stream events reserves. A stream provider gets a line if it
-        has failed events, or one that is older than a minute; that changes no exit code.
+        the room that a backlog of stream events reserves. Stream providers, jobs and access
+        tokens that need attention get a line each; that changes no exit code.
 
         The summary also reports whether the cluster tolerates the loss of another voter. Do
         not stop a node while it contains "but". "Without zone a" means that writes stop if
@@ -107,10 +107,10 @@ internal sealed class StatusCommand : Verb
 
             RequireCluster(stores.Selected.ClusterId, expectedId);
             LockCounts? locks = await CountLocksAsync(context, survey, cancellationToken);
-            List<StreamBacklog>? streams = await ReadStreamsAsync(context, survey, stores, cancellationToken);
+            List<StoreInspection> inspections = await InspectAsync(context, survey, stores, cancellationToken);
             context.Output.Write(context.Get(Json)
-                ? StatusDocument.Of(stores, locks, streams)
-                : context.Console.Address(StatusText.Of(stores, locks, DescribeStreams(context, stores, streams ?? []))));
+                ? StatusDocument.Of(stores, locks, inspections)
+                : context.Console.Address(StatusText.Of(stores, locks, DescribeWarnings(context, inspections))));
 
             // A full store must not fail the rolling restart that gives it more room.
             bool isUsable = context.Get(AllowFull) ? stores.HasQuorum : stores.TakesWrites;
@@ -145,42 +145,50 @@ internal sealed class StatusCommand : Verb
             + "aside, and start them with that node on their list");
     }
 
-    private static string DescribeStreams(VerbContext context, StoreStates stores, List<StreamBacklog> providers)
+    private static string DescribeWarnings(VerbContext context, List<StoreInspection> inspections)
     {
-        return string.Concat(providers.Where(provider => provider.Problem is not null).Select(Describe));
+        return string.Concat(inspections.SelectMany(store => LinesOf(store).Select(line => Describe(store, line))));
 
-        string Describe(StreamBacklog provider)
+        static IEnumerable<string> LinesOf(StoreInspection store) =>
+            store.Warnings.Listed.Select(warning => $"{warning}").Append(store.Omission).OfType<string>();
+
+        string Describe(StoreInspection store, string warning)
         {
-            string line = $"{ServerError.Printable(provider.Problem!)}; 'doozer streams' shows why\n";
-            bool isSelected = provider.Store == stores.All[0].Name;
-            return isSelected ? line : CommandHint.Address(line, context.Options with { Store = provider.Store });
+            string line = $"{ServerError.Printable(warning)}\n";
+            if (store == inspections[0])
+            {
+                return line;
+            }
+
+            string name = store.Warnings.Store;
+            return CommandHint.Address($"store {name}: {line}", context.Options with { Store = name });
         }
     }
 
-    /// <summary>Reads the stream providers of the stores whose state is known, or returns null if none can be read.</summary>
-    private static async Task<List<StreamBacklog>?> ReadStreamsAsync(
+    /// <summary>Inspects each store, beginning with the selected one. A failure does not affect the nodes' health.</summary>
+    private static async Task<List<StoreInspection>> InspectAsync(
         VerbContext context, ClusterSurvey survey, StoreStates stores, CancellationToken cancellationToken)
     {
-        List<StreamBacklog>? providers = null;
-        foreach (StoreState store in stores.All.Where(store => store.State is not null))
+        List<StoreInspection> inspections = [await survey.InspectAsync(stores.All[0].Name, cancellationToken)];
+        foreach (StoreState store in stores.All.Skip(1))
         {
-            try
+            if (store.State is not null)
             {
-                List<StreamBacklog>? found = await (ReferenceEquals(store, stores.All[0])
-                    ? survey.ReadStreamsAsync(store.Name, cancellationToken)
-                    : survey.ReadOtherStreamsAsync(store.Name, cancellationToken));
-                if (found is not null)
-                {
-                    providers = [.. providers ?? [], .. found];
-                }
+                inspections.Add(await survey.InspectOtherAsync(store.Name, cancellationToken));
+                continue;
             }
-            catch (CommandException exception)
-            {
-                context.Console.WriteError($"doozer: cannot check the streams of store {store.Name}: {exception.Message}");
-            }
+
+            var unknown = new StoreInspection(store.Name, context.Console.Time.GetUtcNow());
+            unknown.Skip(store.Problem);
+            inspections.Add(unknown);
         }
 
-        return providers;
+        foreach (string failure in inspections.SelectMany(store => store.Failures))
+        {
+            context.Console.WriteError($"doozer: {failure}");
+        }
+
+        return inspections;
     }
 
     /// <summary>Counts the locks, or returns null if that fails. The failure does not affect the health of the nodes.</summary>

@@ -22,6 +22,9 @@ internal interface IStreamDirectories
 /// <param name="Failed">The number of batches in <c>failed</c>.</param>
 internal sealed record StreamTotals(int Queued, TimeSpan Age, int Failed)
 {
+    // A record outlives its batch only until a silo deletes it. A blockage behind so many is reported once it is a delay.
+    private const int MaxRecordsExamined = 100;
+
     private static readonly TimeSpan DelayedAfter = TimeSpan.FromMinutes(1);
 
     /// <summary>
@@ -30,22 +33,24 @@ internal sealed record StreamTotals(int Queued, TimeSpan Age, int Failed)
     /// </summary>
     public TimeSpan? DueFor { get; init; }
 
+    /// <summary>Gets whether a queued batch has the record of a blockage. Only <see cref="SummarizeAsync"/> sets it.</summary>
+    public bool IsBlocked { get; private init; }
+
     public bool IsDelayed => IsDelay(Age);
 
     public bool IsOverdue => IsDelay(DueFor.GetValueOrDefault());
 
-    public bool NeedsAttention => IsDelayed || IsOverdue || Failed > 0;
+    public bool NeedsAttention => IsBlocked || IsDelayed || IsOverdue || Failed > 0;
 
     /// <summary>Gets a clause on the overdue batches, or null if there are none.</summary>
     public string? OverdueProblem =>
         IsOverdue ? $"a delayed batch is overdue by {(long)DueFor.GetValueOrDefault().TotalSeconds} s" : null;
 
     /// <summary>Gets why the streams need attention, as a clause without a remedy, or null.</summary>
-    public string? Problem => (QueueProblem, OverdueProblem) switch
-    {
-        ({ } queue, { } overdue) => $"{queue}, and {overdue}",
-        var (queue, overdue) => queue ?? overdue,
-    };
+    public string? Problem =>
+        NeedsAttention ? string.Join(", and ", new[] { BlockedProblem, QueueProblem, OverdueProblem }.OfType<string>()) : null;
+
+    private string? BlockedProblem => IsBlocked ? "at least one stream is blocked" : null;
 
     private string? QueueProblem
     {
@@ -79,6 +84,33 @@ internal sealed record StreamTotals(int Queued, TimeSpan Age, int Failed)
             {
                 DueFor = sum.DueFor ?? part.DueFor,
             };
+        }
+
+        return sum;
+    }
+
+    /// <summary>
+    /// Adds up a provider's queues, and looks for a blocked stream. The health check omits that, because a silo repeats a failed
+    /// call, and a single failure must not degrade every process.
+    /// </summary>
+    public static async Task<StreamTotals> SummarizeAsync(
+        IStreamDirectories store, StreamFiles files, StreamTotals[] queues, CancellationToken cancellationToken)
+    {
+        var sum = Sum(queues);
+        string? record = null;
+        for (var examined = 0; sum.Queued > 0 && examined < MaxRecordsExamined; examined++)
+        {
+            record = await store.FindNextAsync($"{files.Blocked}/*/*/*", record, cancellationToken).ConfigureAwait(false);
+            if (record is null)
+            {
+                break;
+            }
+
+            if (StreamPath.TryParse(record) is { } path
+                && await store.FindNextAsync(path.Queued, after: null, cancellationToken).ConfigureAwait(false) is not null)
+            {
+                return sum with { IsBlocked = true };
+            }
         }
 
         return sum;

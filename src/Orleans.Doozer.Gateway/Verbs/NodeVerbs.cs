@@ -104,7 +104,7 @@ internal static class NodeVerbs
 
     private static TokenState ToState(TokenUsage token)
     {
-        var state = new TokenState { Name = token.Name, Bytes = token.Bytes };
+        var state = new TokenState { Name = token.Name, Bytes = token.Bytes, ProjectedBytes = token.ProjectedBytes };
         if (token.Limits.Quota is { } quota)
         {
             state.Quota = quota;

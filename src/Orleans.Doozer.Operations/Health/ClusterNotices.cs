@@ -18,25 +18,20 @@ internal static class ClusterNotices
         + "Add nodes with disks, or assign the votes with 'doozer members add'.";
 
     /// <summary>Returns the distinct notices of all nodes, then those about the cluster.</summary>
-    internal static IEnumerable<string> Of(ClusterState state)
-    {
-        IEnumerable<string> notices = state.Nodes.SelectMany(node => Of(state, node)).Distinct(StringComparer.Ordinal);
-        notices = notices.Concat(
-            CutLink.Among(state.VoterNodes).Select(cut => $"{cut.Describe(state.NameOf)}. {CutLink.Remedy}"));
-        if (DependsOnMemory(state))
-        {
-            notices = notices.Append(QuorumInMemory);
-        }
+    internal static IEnumerable<string> Of(ClusterState state) =>
+        state.Nodes.SelectMany(node => Of(state, node)).Distinct(StringComparer.Ordinal).Concat(OfCluster(state));
 
-        if (state.Voters.Count < state.VotersWanted && state.VoterNodes.Any(node => !node.IsInMemory)
-            && state.Nodes.Any(node => node is { Role: NodeRole.Follower, IsInMemory: true }))
-        {
-            notices = notices.Append(FollowersInMemory);
-        }
+    /// <summary>Returns the same notices, those of nodes with their names.</summary>
+    internal static IEnumerable<string> Named(ClusterState state) => state.Nodes
+        .SelectMany(node => Of(state, node), (node, notice) => WithName(state.NameOf(node), ServerError.Printable(notice)))
+        .Distinct(StringComparer.Ordinal)
+        .Concat(OfCluster(state));
 
-        int versions = state.Nodes.Select(node => node.Version).Where(version => version.Length > 0).Distinct().Count();
-        return versions > 1 ? notices.Append(MixedVersions) : notices;
-    }
+    /// <summary>Returns the warnings about data directories that will not last, which do not change the health status.</summary>
+    internal static IEnumerable<string> OfDataDirectories(ClusterState state, Func<NodeState, string> nameOf) => state.Nodes
+        .Where(node => node.Report is { DataWarning.Length: > 0 })
+        .GroupBy(node => node.Report!.DataWarning, nameOf)
+        .Select(nodes => $"{string.Join(", ", nodes)}: {ServerError.Printable(nodes.Key)}");
 
     /// <summary>Returns the notices about one node.</summary>
     internal static IEnumerable<string> Of(ClusterState state, NodeState node)
@@ -75,16 +70,7 @@ internal static class ClusterNotices
     }
 
     /// <summary>Returns the first notice with the name of its node, or null if there is none.</summary>
-    internal static string? First(ClusterState state)
-    {
-        if (state.Nodes.FirstOrDefault(node => Of(state, node).Any()) is not { } node)
-        {
-            return Of(state).FirstOrDefault();
-        }
-
-        (string name, string notice) = (state.NameOf(node), ServerError.Printable(Of(state, node).First()));
-        return notice.Contains(name, StringComparison.Ordinal) ? notice : $"{name}: {notice}";
-    }
+    internal static string? First(ClusterState state) => Named(state).FirstOrDefault();
 
     /// <summary>Describes a node whose size limit, memory or disk is too small for the store.</summary>
     internal static string DescribeLackOfRoom(StatusReport report, string? remedy = null)
@@ -98,6 +84,28 @@ internal static class ClusterNotices
         remedy ??= "Give it more, or delete files ('doozer du').";
         return $"{node} has too little memory: {DescribeExhaustedLimit(report)}. {remedy}";
     }
+
+    private static IEnumerable<string> OfCluster(ClusterState state)
+    {
+        IEnumerable<string> notices =
+            CutLink.Among(state.VoterNodes).Select(cut => $"{cut.Describe(state.NameOf)}. {CutLink.Remedy}");
+        if (DependsOnMemory(state))
+        {
+            notices = notices.Append(QuorumInMemory);
+        }
+
+        if (state.Voters.Count < state.VotersWanted && state.VoterNodes.Any(node => !node.IsInMemory)
+            && state.Nodes.Any(node => node is { Role: NodeRole.Follower, IsInMemory: true }))
+        {
+            notices = notices.Append(FollowersInMemory);
+        }
+
+        int versions = state.Nodes.Select(node => node.Version).Where(version => version.Length > 0).Distinct().Count();
+        return versions > 1 ? notices.Append(MixedVersions) : notices;
+    }
+
+    private static string WithName(string name, string notice) =>
+        notice.Contains(name, StringComparison.Ordinal) ? notice : $"{name}: {notice}";
 
     private static bool DependsOnMemory(ClusterState state)
     {

@@ -24,6 +24,26 @@ public sealed class StatusCommandTests
     }
 
     [Fact]
+    public async Task Status_ManyJobsAreDamagedAndTheUsageFails_ReportsBothAndKeepsItsVerdict()
+    {
+        await using MemberStore store = Three(out string[] addresses);
+        store.Put(Orleans.Doozer.TokenLimits.PathOf("shop"), "quota=1");
+        foreach (int number in Enumerable.Range(10, 12))
+        {
+            store.Put($"/job/report-{number}/state", "rubbish");
+        }
+
+        string[] status = ["-a", $"doozer:?ca={addresses[0]}", "status"];
+        CommandResult text = await CommandRun.OfAsync(status);
+        JsonNode json = JsonNode.Parse((await CommandRun.OfAsync([.. status, "--json"])).Output)!;
+
+        Assert.Equal(0, text.ExitCode);
+        Assert.Matches("(?s)\njob report-10 .*\njob report-19 [^\n]*\n[^\n]*: 2; [^\n]*\n[^\n]*quorum ok\n$", text.Output);
+        Assert.Contains("access tokens", text.Error, StringComparison.Ordinal);
+        Assert.Equal((10, 2), (json["warnings"]!.AsArray().Count, json["unexamined"]!.AsArray().Count));
+    }
+
+    [Fact]
     public async Task Status_WithAClusterId_SucceedsOnlyForThatCluster()
     {
         await using MemberStore store = Three(out string[] addresses);

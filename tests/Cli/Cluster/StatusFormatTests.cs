@@ -194,7 +194,9 @@ public sealed class StatusFormatTests
                   "capacity": null
                 }
               ],
-              "streams": null
+              "streams": null,
+              "warnings": null,
+              "unexamined": null
             }
 
             """,
