@@ -175,7 +175,7 @@ internal sealed class ViewerHost : IAsyncDisposable
         services.AddSingleton<ReadRoutes>().AddSingleton<RecentChanges>().AddSingleton<HistoryRoutes>();
         services.AddSingleton<WriteRoutes>().AddSingleton<LeaseRoutes>().AddSingleton<CompareRoutes>();
         services.AddSingleton<RollbackRoutes>().AddSingleton<TokenRoutes>().AddSingleton<JobRoutes>();
-        services.AddSingleton<StreamRoutes>().AddSingleton<StreamRepairRoutes>();
+        services.AddSingleton<StreamRoutes>().AddSingleton<StreamRepairRoutes>().AddSingleton<WarningRoutes>();
         services.AddSingleton<ClusterFeed>().AddSingleton<LockFeed>().AddSingleton<PaxosFeed>().AddSingleton<Series>();
         services.AddSingleton<FeedRoutes>().AddSingleton<LiveRoutes>();
         services.AddSingleton<EmbeddedFiles>().AddSingleton<PageRoutes>();
@@ -209,6 +209,7 @@ internal sealed class ViewerHost : IAsyncDisposable
         services.GetRequiredService<JobRoutes>().Map(app);
         services.GetRequiredService<StreamRoutes>().Map(app);
         services.GetRequiredService<StreamRepairRoutes>().Map(app);
+        services.GetRequiredService<WarningRoutes>().Map(app);
         services.GetRequiredService<CompareRoutes>().Map(app);
         services.GetRequiredService<RollbackRoutes>().Map(app);
         services.GetRequiredService<FeedRoutes>().Map(app);

@@ -113,7 +113,7 @@ internal sealed record RestoreBody([property: JsonRequired] long Revision, SeenF
 
 internal sealed record LeaseResult(string Lease, int LeftMs);
 
-internal sealed record TokenRow(string Name, long Bytes, long? Quota, long? Rate, TokenPermissions? Permissions);
+internal sealed record TokenRow(string Name, long Bytes, long? Quota, long? Rate, TokenPermissions? Permissions, string? Problem);
 
 internal sealed record TokenPermissions(IReadOnlyList<string> Reads, IReadOnlyList<string> Writes, bool Operates);
 
@@ -159,6 +159,9 @@ internal sealed record JobInfo(string Name, string Path, long Revision, string S
     public long? Next { get; init; }
 
     public long? RetryAt { get; init; }
+
+    /// <summary>Gets the due time that identifies the run which a cancellation would take.</summary>
+    public long? Run { get; init; }
 
     public bool HasRetry { get; init; }
 

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Primitives;
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Operations.Health;
 using Orleans.Doozer.Operations.Jobs;
 using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Runtime.Requests;
@@ -13,9 +14,11 @@ internal sealed record JobQuery(string Search, bool OnlyProblems, StringValues F
 /// <summary>Reads the <see cref="JobReport"/> of each job that a caller may see. It lists some, and counts the rest.</summary>
 internal sealed class JobReader(StoreView view, Caller caller, Principal? token, DateTimeOffset now)
 {
-    // Each open page repeats the request, and parsing a state with its history is the expensive step.
-    private const int ExaminedMax = 10_000;
     private static readonly Glob States = Glob.Parse(JobFiles.StateOf("*"));
+
+    /// <summary>Identifies the pending run, or else the one that waits for a retry. Its attempts share its due time.</summary>
+    public static long? FindRun(JobState state) =>
+        (state.Turn ?? JobRules.FindPlannedRetry(state)?.Turn)?.Due.ToUnixTimeMilliseconds();
 
     public async Task<JobsReply> ReadAsync(JobQuery query, CancellationToken cancellationToken)
     {
@@ -36,7 +39,7 @@ internal sealed class JobReader(StoreView view, Caller caller, Principal? token,
                 continue;
             }
 
-            if (reply.Count + reply.Unreadable == ExaminedMax)
+            if (reply.Count + reply.Unreadable == StoreWarnings.MaxJobsExamined)
             {
                 reply.Unexamined++;
                 continue;
@@ -94,6 +97,7 @@ internal sealed class JobReader(StoreView view, Caller caller, Principal? token,
             Warning = JobProblems.DescribeUnstarted(report.State, now),
             Next = report.Next?.ToUnixTimeMilliseconds(),
             RetryAt = report.RetryAt?.ToUnixTimeMilliseconds(),
+            Run = FindRun(report.State),
             HasRetry = JobRules.FindPlannedRetry(report.State) is not null,
             CanRun = JobControl.Run(report.State, job.Owner is not null, now) is not null,
             CanCancel = JobControl.Cancel(report.State, job.Owner is not null, force: false, by: "", now) is not null,

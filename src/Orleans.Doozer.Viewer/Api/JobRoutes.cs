@@ -33,7 +33,7 @@ internal sealed class JobRoutes(ViewerNode node, ReadBarrier barrier, TimeProvid
         return TypedResults.Json(reply, ViewerJson.Shapes.JobsReply);
     }
 
-    private async Task<IResult> ControlAsync(HttpContext context, string? path, string? command, long? revision)
+    private async Task<IResult> ControlAsync(HttpContext context, string? path, string? command, long? revision, long? run)
     {
         var serving = node.Require(context);
         var file = StoreReader.RequirePath(serving, path);
@@ -49,7 +49,7 @@ internal sealed class JobRoutes(ViewerNode node, ReadBarrier barrier, TimeProvid
         for (var attempt = 0; attempt < AttemptsMax; attempt++)
         {
             var view = await serving.Store.ReadAsync(DoozerRead.Linearizable, context.RequestAborted);
-            var (seen, changes) = Plan(view, directory, revision, apply);
+            var (seen, changes) = Plan(view, directory, revision, run, apply);
             var written = changes.Count == 0 ? seen : await StoreWriter.WriteAsync(context, serving, changes, []);
             if (written is { } result)
             {
@@ -62,7 +62,7 @@ internal sealed class JobRoutes(ViewerNode node, ReadBarrier barrier, TimeProvid
 
     /// <summary>Returns the revision of a job's state, and the changes that a command makes to its files.</summary>
     private static (long Revision, List<FileChange> Changes) Plan(
-        StoreView view, string directory, long? expected, Func<JobState, bool, JobState> apply)
+        StoreView view, string directory, long? expected, long? run, Func<JobState, bool, JobState> apply)
     {
         var path = JobFiles.StateOf(directory);
         if (view.GetEntry(path) is not { } file || JobState.Parse(file.Value.Span) is not { } state)
@@ -73,6 +73,11 @@ internal sealed class JobRoutes(ViewerNode node, ReadBarrier barrier, TimeProvid
         if (expected is { } revision && revision != file.Revision.Value)
         {
             throw ViewerException.Conflict("the job has changed, so the command was not applied; check the job, and retry");
+        }
+
+        if (run is not null && run != JobReader.FindRun(state))
+        {
+            throw ViewerException.Conflict("that run has already completed, so the command was not applied");
         }
 
         var claim = view.GetEntry(JobFiles.ClaimOf(directory));

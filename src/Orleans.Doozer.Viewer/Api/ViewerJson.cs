@@ -31,6 +31,7 @@ namespace Orleans.Doozer.Viewer.Api;
 [JsonSerializable(typeof(LeaseResult))]
 [JsonSerializable(typeof(TokensReply))]
 [JsonSerializable(typeof(JobsReply))]
+[JsonSerializable(typeof(WarningsReply))]
 [JsonSerializable(typeof(StreamTotalsReply))]
 [JsonSerializable(typeof(StreamsReply))]
 [JsonSerializable(typeof(StreamReply))]

@@ -40,6 +40,7 @@ internal sealed class ClusterFeed(ViewerNode viewer, TimeProvider time)
             Summary = seen.State.Summary,
             Remedy = seen.State.Remedy,
             Since = seen.Since,
+            Notices = [.. ClusterNotices.Named(seen.State), .. ClusterNotices.OfDataDirectories(seen.State, seen.State.NameOf)],
             Capacity = [.. viewer.State.Stores.Select(store => DescribeCapacity(store, store == serving ? seen.State : null))],
         };
     }

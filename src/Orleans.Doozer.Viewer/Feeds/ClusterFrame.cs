@@ -18,6 +18,9 @@ internal sealed record ClusterFrame(
 
     public long? Since { get; init; }
 
+    /// <summary>Gets the warnings of <c>doozer status</c> about this store's nodes.</summary>
+    public IReadOnlyList<string> Notices { get; init; } = [];
+
     public IReadOnlyList<CapacityRow> Capacity { get; init; } = [];
 }
 

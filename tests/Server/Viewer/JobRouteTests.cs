@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using System.Text.Json;
 using Orleans.Doozer.Viewer.Tests.Support;
 
@@ -47,6 +48,23 @@ public sealed class JobRouteTests : TenantSiteTest
 
         Assert.Equal(10_000, reply.GetProperty("count").GetInt32());
         Assert.Equal(3, reply.GetProperty("unexamined").GetInt32());
+        Assert.Equal(1, (await Site.GetJsonAsync("/api/warnings")).GetProperty("unexamined").GetArrayLength());
+    }
+
+    [Fact]
+    public async Task Cancel_NamesItsRun_AppliesAfterItsStartButNotToALaterRun()
+    {
+        await SignInAsync(Token);
+        Assert.Equal(HttpStatusCode.OK, await SendAsync("run"));
+        var run = (await Site.GetJsonAsync("/api/jobs")).GetProperty("jobs")[0].GetProperty("run").GetInt64();
+        var started = Stored with { Turn = Stored.Turn! with { Attempt = 1 } };
+
+        StartRun();
+        Assert.Equal(HttpStatusCode.Conflict, await SendAsync($"cancel&run={run}"));
+        Store.Set(State, Encoding.UTF8.GetString(started.Format()));
+
+        Assert.Equal(HttpStatusCode.OK, await SendAsync($"cancel&run={run}"));
+        Assert.Equal(started.Turn, Stored.Cancel?.Turn);
     }
 
     [Fact]

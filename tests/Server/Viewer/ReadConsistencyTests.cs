@@ -31,6 +31,7 @@ public sealed class ReadConsistencyTests : IAsyncLifetime, IDisposable
         "/api/events?glob=/app/**", "/api/changes?limit=9", "/api/changes?glob=/app/**", "/api/compare?path=/app&revision=6",
         "/api/locks?",
         "/api/jobs?",
+        "/api/warnings?",
         "/api/stream-totals?",
         "/api/streams?",
         "/api/stream?service=shop&provider=events&stream=orders/1",

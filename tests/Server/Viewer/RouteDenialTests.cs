@@ -46,6 +46,7 @@ public sealed class RouteDenialTests : TenantSiteTest
         ["GET /api/changes"] = Rule.Search,
         ["GET /api/events"] = Rule.Search,
         ["GET /api/jobs"] = Rule.Search,
+        ["GET /api/warnings"] = Rule.Search,
         ["GET /api/stream-totals"] = Rule.Search,
         ["GET /api/streams"] = Rule.Search,
         ["GET /api/streams?service=TENANT"] = Rule.Search,

@@ -78,6 +78,40 @@ public sealed class StreamRouteTests : TenantSiteTest
         Assert.False(Single(after, "providers").TryGetProperty("problem", out _));
     }
 
+    [Theory]
+    [InlineData("1", "unknown")]
+    [InlineData("room", "noRoom")]
+    public async Task Batch_ItsRecordIsEncrypted_WaitsAndBlocksNothing(string record, string cause)
+    {
+        Store.Set($"{Root}/0/1", "doozer:jwe:batch");
+        Store.Set($"{Root}/blocked/0/1/{record}", "doozer:jwe:record");
+        await SignInAsync(Token);
+
+        var reply = await Site.GetJsonAsync($"/api/stream?{Provider}&stream=(encrypted)");
+
+        var batch = Single(reply, "batches");
+        Assert.Equal(("waiting", cause), (Fields(batch, "state"), Fields(batch.GetProperty("failure"), "cause")));
+        Assert.Equal(cause, Fields(reply.GetProperty("stream").GetProperty("waitsFor"), "cause"));
+        Assert.False(reply.GetProperty("stream").TryGetProperty("blockedBy", out _));
+    }
+
+    [Fact]
+    public async Task Lists_AFailedBatchIsEncrypted_CountItAndGiveOnlyTheTimeOfItsFailure()
+    {
+        Store.WallMs = DateTimeOffset.UtcNow.AddMinutes(-5).ToUnixTimeMilliseconds();
+        Store.Set($"{Root}/failed/0/1", "doozer:jwe:batch");
+        var failedAt = $"{Store.Current.GetEntry($"{Root}/failed/0/1")!.Time!.Value.ToUnixTimeMilliseconds()}";
+        await SignInAsync(Token);
+
+        var reply = await Site.GetJsonAsync($"/api/stream?{Provider}&stream=(encrypted)");
+
+        Assert.Equal("0 1", Fields(await Site.GetJsonAsync(Orders), "matching", "encrypted"));
+        Assert.Equal("0 1", Fields(await Site.GetJsonAsync("/api/streams?search=orders"), "matching", "encrypted"));
+        Assert.Equal(failedAt, Fields(reply.GetProperty("stream"), "failedAt"));
+        Assert.Equal(failedAt, Fields(Single(reply, "batches"), "failedAt"));
+        Assert.False(Single(reply, "batches").TryGetProperty("published", out _));
+    }
+
     [Fact]
     public async Task Batches_MoreThanTheLimit_StartWithTheBlockingOneAndGiveTheTotal()
     {

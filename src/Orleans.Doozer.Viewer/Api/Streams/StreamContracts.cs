@@ -29,6 +29,9 @@ internal sealed record StreamsReply : StreamTotalsReply
 
     public int Unexamined { get; init; }
 
+    /// <summary>Gets the number of encrypted batches, which a search cannot cover.</summary>
+    public int Encrypted { get; init; }
+
     public int Matching { get; init; }
 
     public IReadOnlyList<StreamInfo> Streams { get; init; } = [];
@@ -44,7 +47,12 @@ internal sealed record StreamInfo(string Service, string Provider, string Stream
 
     public long? NextDue { get; init; }
 
+    public long? FailedAt { get; init; }
+
     public string? BlockedBy { get; init; }
+
+    /// <summary>Gets why the stream is blocked, if no batch is known to block it.</summary>
+    public FailureInfo? WaitsFor { get; init; }
 
     public string? Subscriber { get; init; }
 
@@ -65,6 +73,9 @@ internal sealed record StreamReply(long At, long Time, bool Writable)
 
     public int Unexamined { get; init; }
 
+    /// <summary>Gets the number of the provider's encrypted batches, any of which may belong to the stream.</summary>
+    public int Encrypted { get; init; }
+
     public int Matching { get; init; }
 
     public IReadOnlyList<BatchInfo> Batches { get; init; } = [];
@@ -73,6 +84,8 @@ internal sealed record StreamReply(long At, long Time, bool Writable)
 internal sealed record BatchInfo(
     string Id, string Path, string State, long? Published, int Bytes, string? Record, FailureInfo? Failure)
 {
+    public long? FailedAt { get; init; }
+
     public long? Due { get; init; }
 }
 
@@ -81,8 +94,10 @@ internal sealed record FailureInfo(string Cause, string Reason, string? Subscrib
     public string? StackTrace { get; init; }
 }
 
-internal sealed record BatchReply(long At, string Id, string Path, string Stream, long? Published, int Bytes, string Command)
+internal sealed record BatchReply(long At, string Id, string Path, string Stream, int Bytes, string Command)
 {
+    public long? Published { get; init; }
+
     public long? Due { get; init; }
 
     public string? TraceId { get; init; }
@@ -103,4 +118,4 @@ internal sealed record BatchReply(long At, string Id, string Path, string Stream
 /// <summary>An event. Its JSON is sent as text, because a browser would round its 64-bit numbers.</summary>
 internal sealed record StreamEventInfo(string? Type, string Json, bool Truncated);
 
-internal sealed record RepairResult(long At, int Done, int Gone, int Remaining);
+internal sealed record RepairResult(long At, int Done, int Gone, int Remaining, int Kept = 0);

@@ -141,11 +141,15 @@ internal sealed class StreamRepairRoutes(ViewerNode node, TimeProvider time)
         var providers = await scanner.ReadTotalsAsync(selector, token: null, context.RequestAborted);
         var streams = (await scanner.ScanAsync(providers, context.RequestAborted)).Streams;
         var seen = at ?? view.Revision.Value;
-        var batches = choose(StreamParameters.Expand(selector, streams), streams)
-            .FindAll(selected => selected.Batch.Revision.Value <= seen);
+        var chosen = choose(StreamParameters.Expand(selector, streams), streams);
+        var batches = chosen.FindAll(selected => selected.Batch.Revision.Value <= seen);
+
+        // The caller may have counted these batches in their earlier place.
+        var kept = chosen.Count(
+            selected => selected.Batch.Revision.Value > seen && StreamFiles.FindPublication(selected.Batch.Path)?.Value <= seen);
         var taken = batches[..Math.Min(batches.Count, MaxBatches)];
         var repair = await ApplyAsync(context, serving, view, taken, isRetry);
-        var result = new RepairResult(seen, repair.Done.Count, repair.Gone.Count, batches.Count - taken.Count);
+        var result = new RepairResult(seen, repair.Done.Count, repair.Gone.Count, batches.Count - taken.Count, kept);
         return TypedResults.Json(result, ViewerJson.Shapes.RepairResult);
     }
 }

@@ -40,22 +40,26 @@ internal static class StreamReplies
             Scheduled = report.Scheduled,
             Overdue = report.Overdue,
             NextDue = report.NextDue?.ToUnixTimeMilliseconds(),
+            FailedAt = report.Batches.Max(static batch => batch.FailedAt)?.ToUnixTimeMilliseconds(),
             BlockedBy = report.BlockedBy,
+            WaitsFor = report.Stuck is { IsWaiting: true } waiting ? FindCause(waiting) : null,
             Subscriber = Shorten(report.Subscriber),
             LastError = report.LastError,
             Encrypted = report.Stream == StreamName.Encrypted,
         };
 
     public static BatchInfo Describe(BatchReport batch) => new(
-        batch.Id, batch.Path, batch.State, batch.Published?.ToUnixTimeMilliseconds(), batch.Bytes,
-        batch.Records is [.., var newest] ? newest : null, batch.Failure is { } failure ? Summarize(failure) : null)
+        batch.Id, batch.Path, batch.State, batch.Publication?.ToUnixTimeMilliseconds(), batch.Bytes,
+        batch.Records is [.., var newest] ? newest : null, FindCause(batch))
     {
+        FailedAt = batch.FailedAt?.ToUnixTimeMilliseconds(),
         Due = batch.Due?.ToUnixTimeMilliseconds(),
     };
 
     public static BatchReply Describe(long at, BatchDetails batch, string command) =>
-        new(at, batch.Id, batch.Path, ShortNameOf(batch.Stream), batch.Published?.ToUnixTimeMilliseconds(), batch.Bytes, command)
+        new(at, batch.Id, batch.Path, ShortNameOf(batch.Stream), batch.Bytes, command)
         {
+            Published = batch.Publication?.ToUnixTimeMilliseconds(),
             Due = batch.Due?.ToUnixTimeMilliseconds(),
             TraceId = Shorten(batch.TraceId),
             Failures =
@@ -77,6 +81,14 @@ internal static class StreamReplies
         var isWritable = caller.MayWrite(StreamAccess.GlobOf(files));
         return new(files.Service, files.Provider, sum.Queued, sum.Failed, age, sum.Problem, isWritable);
     }
+
+    private static FailureInfo? FindCause(BatchReport batch) => batch switch
+    {
+        { Failure: { } failure } => Summarize(failure),
+        { LacksRoom: true } => Summarize(new(FailureCause.NoRoom, "a subscriber has no room for its writes")),
+        { HasUnknownCause: true } => new("unknown", FailureHints.UnknownCause, Subscriber: null, Attempts: 0, Unanswered: false),
+        _ => null,
+    };
 
     private static FailureInfo Summarize(Failure failure) => new(
         JsonNamingPolicy.CamelCase.ConvertName(failure.Cause.ToString()), Failure.Shorten(failure.Reason),

@@ -24,6 +24,7 @@ internal sealed class StreamRoutes(ViewerNode node, ReadBarrier barrier, TimePro
 
     private static bool Matches(StreamReport report, string search) =>
         Contains(report.Stream, search) || Contains(Uri.UnescapeDataString(report.Stream), search)
+        || Contains(StreamReplies.ShortNameOf(report.Stream), search)
         || Contains(report.Subscriber, search) || Contains(report.LastError, search);
 
     private static bool Contains(string? text, string search) =>
@@ -51,6 +52,7 @@ internal sealed class StreamRoutes(ViewerNode node, ReadBarrier barrier, TimePro
             Problems = scan.Streams.Count(static stream => stream.NeedsAttention),
             Examined = scan.Examined,
             Unexamined = scan.Unexamined,
+            Encrypted = scan.Encrypted,
             Matching = matching.Count,
             Streams = [.. matching.Take(count).Select(StreamReplies.Describe)],
         };
@@ -85,6 +87,7 @@ internal sealed class StreamRoutes(ViewerNode node, ReadBarrier barrier, TimePro
             Stream = report is null ? null : StreamReplies.Describe(report),
             Examined = scan.Examined,
             Unexamined = scan.Unexamined,
+            Encrypted = scan.Encrypted,
             Matching = matching.Count,
             Batches = [.. listed.Select(StreamReplies.Describe)],
         };

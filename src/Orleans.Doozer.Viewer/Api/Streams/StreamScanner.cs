@@ -8,7 +8,12 @@ namespace Orleans.Doozer.Viewer.Api.Streams;
 internal sealed record ProviderTotals(StreamFiles Files, StreamTotals[] Queues, StreamTotals Sum);
 
 /// <summary>The reports of some providers, and the numbers of their batches that the reports cover and omit.</summary>
-internal sealed record StreamScan(List<StreamReport> Streams, int Examined, int Unexamined);
+internal sealed record StreamScan(List<StreamReport> Streams, int Examined, int Unexamined)
+{
+    /// <summary>Gets the number of batches whose stream is unknown, because they are encrypted.</summary>
+    public int Encrypted =>
+        Streams.Where(static stream => stream.Stream == StreamName.Encrypted).Sum(static stream => stream.Batches.Count);
+}
 
 /// <summary>Feeds one state of the store to the rules for streams. A node has no keys, so it decrypts nothing.</summary>
 internal sealed class StreamScanner(StoreView view, DateTimeOffset now) : IStreamDirectories
@@ -53,7 +58,7 @@ internal sealed class StreamScanner(StoreView view, DateTimeOffset now) : IStrea
             }
 
             var queues = await StreamTotals.ReadAsync(this, files, now, cancellationToken);
-            var sum = StreamTotals.Sum(queues);
+            var sum = await StreamTotals.SummarizeAsync(this, files, queues, cancellationToken);
             if (sum.Queued + sum.Failed > 0 || sum.DueFor is not null)
             {
                 providers.Add(new(files, queues, sum));
