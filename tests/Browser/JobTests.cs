@@ -74,6 +74,28 @@ public sealed class JobTests(Browser browser, SharedWritableNode node)
         Assert.Empty(site.Faults);
     }
 
+    [SkippableFact]
+    public async Task Cancel_AProcessStartsTheRunDuringTheClick_CancelsIt()
+    {
+        static string CreateState(int attempt) => $$$"""
+            {"plan":{"cron":"0 2 * * *","zone":"UTC"},
+            "turn":{"first":"2126-01-01T02:00:00Z","due":"2126-01-01T02:00:00Z","count":0,"attempt":{{{attempt}}}}}
+            """;
+        await using var site = await node.VisitAsync(browser);
+        await site.Client.SetAsync("/job/starting/state", CreateState(attempt: 0));
+        var page = await site.OpenAsAsync("/jobs?search=starting");
+        await page.RouteAsync("**/api/job?*", async route =>
+        {
+            await site.Client.SetAsync("/job/starting/state", CreateState(attempt: 1));
+            await route.ContinueAsync();
+        });
+        var job = page.GetByTestId("job").Filter(new() { HasText = "starting" });
+
+        await job.ExactButton("Cancel").ClickAsync();
+
+        await Assertions.Expect(job.GetByTestId("job-state")).ToHaveTextAsync("Canceled");
+    }
+
     [SkippableTheory]
     [InlineData("resume", "Resume", true, "Interrupted", "interrupted")]
     [InlineData("cancel", "Cancel", false, "Canceled", "canceled")]
@@ -99,6 +121,7 @@ public sealed class JobTests(Browser browser, SharedWritableNode node)
         await job.GetByRole(AriaRole.Button, new() { Name = button, Exact = true }).ClickAsync();
 
         await Assertions.Expect(job.GetByTestId("job-state")).ToHaveTextAsync(badge);
+        await Assertions.Expect(job.GetByTestId("job-paused")).ToBeVisibleAsync(new() { Visible = command == "run" });
         await Assertions.Expect(job.GetByTestId("job-attempt")).ToContainTextAsync("db2 shop");
         Assert.Equal(expected, await DescribeAsync(site, $"web-{command}"));
         await page.SaveScreenshotAsync($"jobs-{command}");

@@ -44,6 +44,43 @@ public sealed class LockTests(Browser browser, SharedNode node, SharedWritableNo
     }
 
     [SkippableFact]
+    public async Task Release_OfOneOfTwoReaders_PromisesTheWaiterNothingUntilTheLast()
+    {
+        await using var site = await writable.VisitAsync(browser);
+        await site.Client.SetAsync("/lock/catalog/shared/0000000000000001", "2026-12-17T21:00:00Z first reader");
+        await site.Client.SetAsync("/lock/catalog/shared/0000000000000002", "2026-12-17T21:00:00Z second reader");
+        await site.Client.SetAsync("/lock/catalog/0000000000000003", "2026-12-17T21:00:01Z writer");
+        var page = await site.OpenAsAsync("/locks");
+        var readers = page.GetByTestId("lock").Filter(new() { HasText = "catalog" }).Locator("[data-state=shares]");
+
+        await readers.First.GetByTestId("free").ClickAsync();
+
+        await Assertions.Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("1 other holder still shares it");
+        await page.GetByTestId("confirm-free").ClickAsync();
+        await Assertions.Expect(readers).ToHaveCountAsync(1);
+        await readers.GetByTestId("free").ClickAsync();
+        await Assertions.Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("The next waiter acquires it");
+    }
+
+    [SkippableFact]
+    public async Task Locks_UserSearchedAndThenFollowsALinkOfTheOverview_ShowOnlyTheLinkedLock()
+    {
+        await using var site = await node.VisitAsync(browser);
+        await site.Client.SetAsync("/lock/searched/0000000000000001", "2026-12-17T21:00:00Z db1");
+        await site.Client.SetManyAsync(2, 2, place => ($"/lock/linked/{place + 1:D16}", "2026-12-17T21:00:00Z db1"));
+        var page = await site.OpenLiveAsync("/locks");
+        var names = Assertions.Expect(page.GetByTestId("lock").GetByRole(AriaRole.Heading));
+        await page.GetByTestId("search").FillAsync("searched");
+        await names.ToHaveTextAsync(["searched"]);
+        await page.NavigateAsync("/");
+
+        await page.GetByTestId("first-waiting").GetByRole(AriaRole.Link, new() { Name = "linked" }).ClickAsync();
+
+        await names.ToHaveTextAsync(["linked"]);
+        Assert.Empty(site.Faults);
+    }
+
+    [SkippableFact]
     public async Task Release_IsRefusedAndThenItsHolderFinishes_ClaimsOnlyWhatItKnows()
     {
         await using var user = await hosted.VisitAsync(browser);

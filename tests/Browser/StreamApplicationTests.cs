@@ -42,7 +42,7 @@ public sealed class StreamApplicationTests(Browser browser)
 
         await user.Expect("first-soon").ToContainTextAsync("2 batches of stream events have failed");
         await page.SaveScreenshotAsync("on-call-overview");
-        await page.GetByTestId("first-soon").GetByRole(AriaRole.Link, new() { Name = "Streams" }).First.ClickAsync();
+        await page.GetByTestId("first-soon").GetByRole(AriaRole.Link, new() { Name = Impatient }).ClickAsync();
         await Expect(page.Stream("orders/north")).ToContainTextAsync("order 1 has no price");
         await Expect(page.Stream("orders/south")).ToContainTextAsync("order 2 has no price");
         await Expect(page.Stream("orders/east")).ToContainTextAsync("billing/east");

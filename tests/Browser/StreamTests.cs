@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+using System.Web;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 
@@ -91,6 +93,72 @@ public sealed class StreamTests(Browser browser, SharedWritableNode node)
     }
 
     [SkippableFact]
+    public async Task DiscardAll_OneBatchFailsAndOneIsDeliveredDuringTheConfirmation_AccountsForBoth()
+    {
+        const string Queue = "/orleans-stream/counted/events/0";
+        await using var site = await node.VisitAsync(browser);
+        await site.AddBatchAsync("counted", 1, "counted 1");
+        await site.AddBatchAsync("counted", 2, "counted 1");
+        var page = await site.OpenAsAsync(await site.AddBatchAsync("counted", 3, "counted 1"));
+        await page.Button("Discard all, including healthy").ClickAsync();
+        await site.Client.DeleteAsync($"{Queue}/{1:D16}");
+        await site.Client.DeleteAsync($"{Queue}/{2:D16}");
+        await site.AddFailedBatchAsync("counted", 2, "counted 1", "no paper");
+
+        await page.Button("Discard 3 batches").ClickAsync();
+
+        await Expect(page.GetByTestId("repair-result"))
+            .ToHaveTextAsync(new Regex(@"^Discarded 1 batch\. Kept 1 batch .*\. 1 batch had already"));
+        Assert.Empty(site.Faults);
+    }
+
+    [SkippableFact]
+    public async Task List_KeysDifferInWhatCannotBeSeen_ShowsDifferentNamesThatItsSearchFinds()
+    {
+        string[] keys =
+        [
+            "a%20b%2Fc", "a%20%20b%2Fc", "a%20b%2Fc%20", "%20a%20b%2Fc", "a%C2%A0b%2Fc", "a%2520%2520b%2Fc", "a%E2%80%8B%20b%2Fc",
+            "%C3%A9", "e%CC%81", "%FE", "%FF", $"{new string('k', 600)}1", $"{new string('k', 600)}2",
+        ];
+        string[] streams = [.. keys.Select(key => $"alike {key}"), "alike%2Fa%20b c"];
+        await using var site = await node.VisitAsync(browser);
+        await Task.WhenAll(streams.Select((stream, index) => site.AddBatchAsync("alike", index + 1, stream)));
+        var page = await site.OpenAsAsync("/streams?search=alike");
+        var links = page.GetByTestId("stream").GetByRole(AriaRole.Link);
+        await Expect(links).ToHaveCountAsync(streams.Length);
+
+        var names = await links.AllInnerTextsAsync();
+
+        Assert.Distinct(names.Select(name => name.Trim().Replace('\u00a0', ' ').Replace("\u200b", "").Normalize()));
+        Assert.Contains("alike/a b/c", names);
+        foreach (var (index, name) in names.Index())
+        {
+            var found = await site.CallAsync(HttpMethod.Get, $"/api/streams?service=alike&search={Uri.EscapeDataString(name)}");
+            var stream = HttpUtility.ParseQueryString((await links.Nth(index).GetAttributeAsync("href"))!)["stream"];
+            Assert.Contains(found.GetProperty("streams").EnumerateArray(), row => row.GetProperty("stream").ValueEquals(stream));
+        }
+    }
+
+    [SkippableFact]
+    public async Task List_UserOpensAStreamAndReturnsOrReloads_KeepsItsPositionAndItsSearch()
+    {
+        await using var site = await node.VisitAsync(browser);
+        await Task.WhenAll(Enumerable.Range(10, 30).Select(id => site.AddBatchAsync("scrolled", id, $"scrolled {id}")));
+        var page = await site.OpenAsAsync("/streams");
+        await page.GetByTestId("search").FillAsync("scrolled/");
+        await Expect(page.GetByTestId("stream")).ToHaveCountAsync(30);
+        await page.GetByTestId("stream").Last.GetByRole(AriaRole.Link).ClickAsync();
+        await Expect(page.GetByTestId("batch")).ToHaveCountAsync(1);
+
+        await page.GoBackAsync();
+
+        await Expect(page.GetByTestId("stream").Last).ToBeInViewportAsync();
+        await page.ReloadAsync();
+        await Expect(page.GetByTestId("search")).ToHaveValueAsync("scrolled/");
+        Assert.Empty(site.Faults);
+    }
+
+    [SkippableFact]
     public async Task Retry_IsSlowAndFails_ReportsBothEvenIfTheDialogIsClosed()
     {
         await using var site = await node.VisitAsync(browser);
@@ -172,11 +240,11 @@ public sealed class StreamTests(Browser browser, SharedWritableNode node)
         await site.AddFailedBatchAsync("markup", 1, "%3Cimg%3E %E2%80%AE%26x%3D1", "<img src=x>\u202e");
         var page = await site.OpenAsAsync("/streams");
 
-        await page.Stream("<img src=x>U+202E").GetByRole(AriaRole.Link, new() { Name = "<img>/U+202E&x=1" }).ClickAsync();
+        await page.Stream("<img src=x>U+202E").GetByRole(AriaRole.Link, new() { Name = "%3Cimg%3E/%E2%80%AE" }).ClickAsync();
 
         await Expect(page.GetByTestId("batch-failure")).ToContainTextAsync("<img src=x>U+202E");
         await page.Button("Discard failed").ClickAsync();
-        await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("<img>/U+202E&x=1");
+        await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("%3Cimg%3E/%E2%80%AE");
         await Expect(page.Locator("img")).ToHaveCountAsync(0);
         Assert.DoesNotContain('\u202e', (await page.Locator("body").TextContentAsync())!);
         Assert.Empty(site.Faults);
@@ -194,15 +262,23 @@ public sealed class StreamTests(Browser browser, SharedWritableNode node)
     }
 
     [SkippableFact]
-    public async Task Batch_IsEncrypted_NamesTheCommandThatReadsItAndCanBeDiscarded()
+    public async Task Batch_IsEncrypted_LeavesItsProvidersStreamsUnknownAndCanBeDiscarded()
     {
         const string Path = "/orleans-stream/secret/events/failed/0/0000000000000001";
         await using var site = await node.VisitAsync(browser);
         await site.Client.SetAsync(Path, "doozer:jwe:ciphertext");
         var page = await site.OpenAsAsync("/streams");
 
-        await page.Stream("(encrypted)").GetByRole(AriaRole.Link).ClickAsync();
+        await Expect(page.Stream("(encrypted)").Locator("[data-label=Age]")).ToContainTextAsync("failed");
+        await page.GetByTestId("search").FillAsync("orders/secret");
+        await Expect(page.GetByTestId("unsearched")).ToContainTextAsync("1 batch");
+        await Expect(page.GetByTestId("list-count")).ToContainTextAsync("not all entries were searched");
+        await page.NavigateAsync("/streams?service=secret&provider=events&stream=orders/secret");
+        await Expect(page.GetByTestId("stream-summary")).ToContainTextAsync("is unknown, because its provider has encrypted");
 
+        await page.GetByTestId("encryption").GetByRole(AriaRole.Link).ClickAsync();
+
+        await Expect(page.GetByTestId("batch")).Not.ToContainTextAsync("published");
         await Expect(page.GetByTestId("batch")).ToContainTextAsync($"doozer streams show {Path}");
         await page.ShowOnAPhoneAsync("streams-encrypted");
         await page.Button("Discard failed").ClickAsync();
@@ -230,6 +306,7 @@ public sealed class StreamTests(Browser browser, SharedWritableNode node)
         await page.NavigateAsync(readable);
         await Expect(page.GetByTestId("batch-event")).ToBeVisibleAsync();
         await Expect(page.Locator("main").GetByRole(AriaRole.Button)).ToHaveTextAsync(["Batch 3"]);
+        await Expect(page.GetByTestId("read-only")).ToBeVisibleAsync();
         await page.NavigateAsync(readable.Replace("readable", "denied", StringComparison.Ordinal));
         await Expect(page.GetByTestId("stream-summary")).ToContainTextAsync("lacks permission");
         await Expect(page.GetByTestId("batch")).ToHaveCountAsync(0);

@@ -8,7 +8,7 @@ namespace Orleans.Doozer.Viewer.BrowserTests;
 public sealed class UnknownStateTests(Browser browser)
 {
     [SkippableTheory]
-    [InlineData("/", "first-soon", "Loading the jobs.Loading the streams.", "unknown", "No job or stream event has failed")]
+    [InlineData("/", "first-soon", "Loading the access tokens, jobs and streams.", "unknown", "No warnings")]
     [InlineData("/streams", "streams-summary", "Loading the streams.", "unknown", "No stream has")]
     [InlineData("/streams?service=a&provider=b&stream=c/d", "stream-summary", "Loading the batches.", "unknown", "has no queued")]
     [InlineData("/jobs", "jobs-summary", "Loading the jobs.", "unknown", "There are no jobs.")]
@@ -19,13 +19,15 @@ public sealed class UnknownStateTests(Browser browser)
         await using var site = await Site.StartAsync(browser);
         var page = await site.OpenLiveAsync("/cluster");
         var failure = new TaskCompletionSource();
-        await page.RouteAsync("**/api/{find,jobs,stream-totals,streams,stream}?*", async route =>
+        await page.RouteAsync("**/api/{find,jobs,warnings,streams,stream}?*", async route =>
         {
             await failure.Task;
             await route.AbortAsync();
         });
         await site.GoLiveAsync(page, path);
-        var text = Assertions.Expect(page.GetByTestId(id));
+
+        // The overview's first lines are about the node, and depend on the file system of its directory.
+        var text = Assertions.Expect(path == "/" ? page.GetByTestId(id).Locator("li").Last : page.GetByTestId(id));
 
         await text.ToHaveTextAsync(loading);
         failure.SetResult();
@@ -56,7 +58,7 @@ public sealed class UnknownStateTests(Browser browser)
         await site.Client.SetAsync("/job/report/state", "damaged");
         var page = await site.OpenLiveAsync("/");
 
-        await Assertions.Expect(page.GetByTestId("first-soon")).ToContainTextAsync("1 job cannot be read");
+        await Assertions.Expect(page.GetByTestId("first-soon")).ToContainTextAsync("report has a state that cannot be read");
         await Assertions.Expect(page.GetByTestId("first-waiting")).ToContainTextAsync("2 further locks were not examined");
         await site.GoLiveAsync(page, "/locks");
         await page.GetByTestId("search").FillAsync("cart-10001");

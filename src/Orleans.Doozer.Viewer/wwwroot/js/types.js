@@ -110,6 +110,7 @@
  * @property {string} [nextStep]
  * @property {string} summary
  * @property {string} [remedy]
+ * @property {string[]} [notices] The warnings of `doozer status` about the nodes.
  * @property {import('./views/space/capacity.js').Capacity[]} capacity
  * @property {number} [since]
  * @property {string} clusterName

@@ -12,6 +12,9 @@ export class PolledPage {
     /** @type {AbortController | null} */
     #shown = null;
 
+    /** Is called whenever an address selects the page. */
+    onShow = () => {};
+
     problem = h('p', { class: 'notice warning', hidden: true });
     content = h('div', { class: 'locks dated' });
 
@@ -29,6 +32,7 @@ export class PolledPage {
     }
 
     show() {
+        this.onShow();
         if (this.#shown === null) {
             this.#shown = new AbortController();
             this.summary.show('Loading.');

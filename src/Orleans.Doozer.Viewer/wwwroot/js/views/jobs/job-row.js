@@ -12,7 +12,7 @@ import { describeDetails } from './job-details.js';
 /**
  * @typedef {import('./job-feed.js').Job} Job
  * @typedef {object} Actions
- * @property {(job: Job, command: string, revision?: number) => Promise<void>} send
+ * @property {(job: Job, command: string, run?: number) => Promise<void>} send
  * @property {(job: Job) => void} toggle
  */
 
@@ -30,6 +30,7 @@ export class JobRow {
 
     name = h('button', { type: 'button', class: 'job-name' });
     badge = h('span', { class: 'badge', 'data-testid': 'job-state' });
+    paused = h('span', { class: 'badge', 'data-tone': 'warn', 'data-testid': 'job-paused' }, 'Paused');
     runs = h('div', { class: 'job-runs', role: 'img' });
     note = h('td', { class: 'job-note' });
     schedule = h('td', { class: 'code' });
@@ -39,8 +40,8 @@ export class JobRow {
     pause = h('button', { type: 'button', class: 'button small' });
     buttons = h('div', { class: 'job-actions' }, this.run, this.cancel, this.pause);
     command = new Command();
-    row = h('tr', { class: 'job-row' }, h('td', {}, this.name), h('td', {}, this.badge), h('td', {}, this.runs),
-        this.note, this.schedule, this.next, h('td', {}, this.buttons));
+    row = h('tr', { class: 'job-row' }, h('td', {}, this.name), h('td', {}, this.badge, ' ', this.paused),
+        h('td', {}, this.runs), this.note, this.schedule, this.next, h('td', {}, this.buttons));
     commandRow = h('tr', { class: 'job-command' }, h('td', { colspan: COLUMNS.length + 1 }, this.command.element));
     details = h('div', { class: 'job-details' });
     detailsRow = h('tr', {}, h('td', { colspan: COLUMNS.length + 1 }, this.details));
@@ -72,6 +73,9 @@ export class JobRow {
         setText(this.name, visibleText(job.name));
         setText(this.badge, label);
         set(this.badge, 'data-tone', tone);
+
+        // A paused job still runs on request, and its status then describes that run.
+        set(this.paused, 'hidden', !job.paused || job.status === 'paused');
         set(this.note, 'data-tone', problem === '' ? 'neutral' : 'bad');
         setText(this.schedule, visibleText(job.cron));
         set(this.schedule, 'title', visibleText(job.zone));
@@ -104,11 +108,11 @@ export class JobRow {
         this.#bind(this.run, job, 'run');
         this.#bind(this.pause, job, job.paused ? 'resume' : 'pause');
 
-        // The revision keeps the command from canceling a later run than the user has seen.
+        // The command names the run that the user has seen, so it cancels no later one, and the run's start is no conflict.
         if (offersForce) {
-            this.command.bind(this.cancel, () => confirmForce(job.name, () => send(job, 'forceCancel', job.revision)));
+            this.command.bind(this.cancel, () => confirmForce(job.name, () => send(job, 'forceCancel', job.run)));
         } else {
-            this.#bind(this.cancel, job, 'cancel', job.revision);
+            this.#bind(this.cancel, job, 'cancel', job.run);
         }
     }
 
@@ -116,10 +120,10 @@ export class JobRow {
      * @param {HTMLElement} button
      * @param {Job} job
      * @param {keyof typeof TEXTS} name
-     * @param {number} [revision]
+     * @param {number} [run]
      */
-    #bind(button, job, name, revision) {
-        this.command.bind(button, () => this.command.run(button, TEXTS[name], () => this.actions.send(job, name, revision)));
+    #bind(button, job, name, run) {
+        this.command.bind(button, () => this.command.run(button, TEXTS[name], () => this.actions.send(job, name, run)));
     }
 }
 

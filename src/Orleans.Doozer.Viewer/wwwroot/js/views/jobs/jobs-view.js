@@ -4,9 +4,9 @@
 import { arrange } from '../../lib/arrange.js';
 import { h, set } from '../../lib/dom.js';
 import { plural } from '../../lib/format.js';
-import { ListFilter } from '../../lib/list-filter.js';
 import { tableHead } from '../../lib/table.js';
 import { visible } from '../../lib/visible.js';
+import { AddressedFilter } from '../addressed-filter.js';
 import { Summary } from '../summary.js';
 import { JobFeed } from './job-feed.js';
 import { COLUMNS, JobRow } from './job-row.js';
@@ -35,7 +35,7 @@ class JobsView {
     #linked = [];
 
     pageHead = h('div', { class: 'page-head' }, h('h1', {}, 'Jobs'));
-    filter = new ListFilter('Search by name', 'Only jobs that need attention', () => this.feed.refresh());
+    filter = new AddressedFilter('Search by name', 'Only jobs that need attention', () => this.feed.refresh());
     head = tableHead(...COLUMNS, h('span', { class: 'visually-hidden' }, 'Actions'));
     table = h('table', { class: 'plain' });
     card = h('div', { class: 'card jobs dated', hidden: true }, this.table);
@@ -67,9 +67,7 @@ class JobsView {
     show({ query }) {
         this.#linked = query.getAll('job');
         this.#linked.forEach((name) => this.#open.add(name));
-        if (this.#linked.length > 0) {
-            this.filter.clear();
-        }
+        this.filter.restore();
         this.feed.start();
     }
 
@@ -89,16 +87,16 @@ class JobsView {
 
     #createRow() {
         return new JobRow({
-            send: (job, command, revision) => this.#send(job, command, revision),
+            send: (job, command, run) => this.#send(job, command, run),
             toggle: (job) => this.#toggle(job),
         });
     }
 
-    /** @param {Job} job @param {string} command @param {number} [revision] */
-    async #send({ name, path }, command, revision) {
+    /** @param {Job} job @param {string} command @param {number} [run] */
+    async #send({ name, path }, command, run) {
         this.#controlled = [...new Set([name, ...this.#controlled])].slice(0, CONTROLLED_MAX);
         try {
-            await this.app.http.change('POST', '/api/job', { path, command, ...(revision === undefined ? {} : { revision }) });
+            await this.app.http.change('POST', '/api/job', { path, command, ...(run === undefined ? {} : { run }) });
         } finally {
             this.feed.refresh();
         }

@@ -5,7 +5,7 @@ import { ApiError } from '../../api/http.js';
 import { Command } from '../../lib/command.js';
 import { openDialog } from '../../lib/dialog.js';
 import { h } from '../../lib/dom.js';
-import { duration } from '../../lib/format.js';
+import { duration, plural } from '../../lib/format.js';
 import { visible } from '../../lib/visible.js';
 
 /**
@@ -16,19 +16,20 @@ import { visible } from '../../lib/visible.js';
 export function confirmFree(app, lock, place) {
     const owner = place.owner === '' ? 'its holder' : place.owner;
     const lease = place.lease?.timeMs === undefined ? 'It has no lease, so it stays held until it is released.'
-        : `It is safer to make sure that the process has stopped: its lease then expires within ${duration(place.lease.timeMs)}, which releases the lock.`;
+        : 'It is safer to make sure that the process has stopped: '
+            + `its lease then expires within ${duration(place.lease.timeMs)}, which has the same effect.`;
     const command = new Command();
     const button = h('button', { type: 'button', class: 'button danger', 'data-testid': 'confirm-free' }, 'Release');
     const dialog = openDialog('Release this lock?', h('p', {}, h('strong', {}, visible(lock.name)), ' is held by ', visible(owner), '.'),
-        h('p', { class: 'notice danger' }, 'The next waiter acquires it immediately. If the current holder is still running, both run until it detects the loss. '
-            + 'A paused holder detects it only when it resumes. Its writes that are fenced by the lock are rejected from now on; its other writes are not.'),
+        h('p', { class: 'notice danger' }, describeEffect(lock), ' A paused holder detects it only when it resumes. '
+            + 'Its writes that are fenced by the lock are rejected from now on; its other writes are not.'),
         h('p', {}, lease),
         h('div', { class: 'editor-bar' }, button, h('button', { type: 'button', class: 'button', autofocus: true, on: { click: () => dialog.close() } }, 'Cancel')),
         command.element);
 
     command.bind(button, async () => {
         if (await command.run(button, { progress: 'Releasing', failure: 'Nothing was released' }, free)) {
-            app.announcer.say('The lock was released');
+            app.announcer.say(`The lock was taken from ${owner}`);
             dialog.close();
         }
     });
@@ -44,4 +45,23 @@ export function confirmFree(app, lock, place) {
             throw error;
         }
     }
+}
+
+/**
+ * Tells who has the lock once one holder has lost it.
+ * @param {import('../../types.js').LockInfo} lock
+ * @returns {string}
+ */
+function describeEffect({ count, waiting }) {
+    const overlap = 'If the current holder is still running, both run until it detects the loss.';
+    if (waiting === undefined) {
+        return `If this process has a permit of the semaphore, any next waiter acquires it immediately. ${overlap}`;
+    }
+    const others = count - waiting - 1;
+    if (others > 0) {
+        return `Only this holder loses the lock. ${plural(others, 'other holder still shares', 'other holders still share')} it, `
+            + 'so no waiter acquires it yet. If this holder is still running, it continues until it detects the loss.';
+    }
+    const next = waiting > 0 ? 'The next waiter acquires it immediately.' : 'No process waits, so the next to ask acquires it.';
+    return `${next} ${overlap}`;
 }

@@ -4,8 +4,8 @@
 import { arrange } from '../../lib/arrange.js';
 import { fill, h, set } from '../../lib/dom.js';
 import { integer, plural } from '../../lib/format.js';
-import { ListFilter } from '../../lib/list-filter.js';
 import { visible } from '../../lib/visible.js';
+import { AddressedFilter } from '../addressed-filter.js';
 import { Summary } from '../summary.js';
 import { confirmFree } from './free-dialog.js';
 import { LockCard } from './lock-card.js';
@@ -29,7 +29,7 @@ class LocksView {
     head = h('div', { class: 'page-head' }, h('h1', {}, 'Locks'));
     problem = h('p', { class: 'notice warning', hidden: true });
     cards = h('div', { class: 'locks dated' });
-    filter = new ListFilter('Search by name', 'Only locks with waiters or without a lease', () => this.#update());
+    filter = new AddressedFilter('Search by name', 'Only locks with waiters or without a lease', () => this.#update());
     element = h('div', { class: 'page' }, this.head, this.problem, this.filter.element, this.cards, this.filter.rest);
 
     /** @param {App} app */
@@ -44,6 +44,13 @@ class LocksView {
     }
 
     show() {
+        if (this.filter.restore()) {
+            // The cards of the previous search would offer to release another lock than the link names.
+            this.#cards.clear();
+            fill(this.cards);
+            set(this.filter.rest, 'hidden', true);
+            this.#update();
+        }
         if (!this.#shown) {
             this.#shown = true;
             this.summary.show('Loading the locks.');
@@ -57,6 +64,7 @@ class LocksView {
     hide() {
         this.#shown = false;
         this.#unfollow();
+        this.#unfiltered = null;
     }
 
     #update() {

@@ -2,17 +2,16 @@
 // The first look: can it write, which node is down, what changed last and by whom, who waits, what ends soon.
 
 import { ApiError } from '../../api/http.js';
-import { fill, h, set } from '../../lib/dom.js';
+import { h } from '../../lib/dom.js';
 import { about, bytes, integer, moment, plural } from '../../lib/format.js';
-import { link } from '../../lib/paths.js';
-import { readable } from '../../lib/readable.js';
 import { visible } from '../../lib/visible.js';
-import { JobFeed } from '../jobs/job-feed.js';
 import { describeUnexamined } from '../locks/unexamined.js';
+import { redraw } from '../redraw.js';
 import { describeCapacity, drawCapacity } from '../space/capacity.js';
-import { createTotalsFeed } from '../streams/stream-feeds.js';
-import { describeProvider } from '../streams/stream-words.js';
 import { describeUnknown } from '../summary.js';
+import { LinkList, remark } from './link-list.js';
+import { RecentChanges } from './recent-changes.js';
+import { Warnings } from './warnings.js';
 
 /**
  * @typedef {import('../../main.js').App} App
@@ -26,7 +25,6 @@ import { describeUnknown } from '../summary.js';
 const ASK_MS = 2000;
 const CHANGES = 10;
 const LOCKS = 8;
-const JOBS = 8;
 
 class OverviewView {
     title = 'Overview';
@@ -42,32 +40,29 @@ class OverviewView {
     #changes = null;
     /** Why the changes could not be read, or an empty string. */
     #changesProblem = '';
-    /** What is drawn; a second is no reason to take the focus away. @type {Map<HTMLElement, string>} */
-    #drawn = new Map();
 
     verdict = h('section', { class: 'card first-look', 'aria-label': 'Write availability', 'data-testid': 'first-look' });
     nodes = h('div', { 'data-testid': 'first-nodes' });
     capacity = h('div', { class: 'plain-list', 'data-testid': 'first-capacity' });
-    changes = h('div', { 'data-testid': 'first-changes' });
-    waiting = h('div', { 'data-testid': 'first-waiting' });
-    soon = h('div', { 'data-testid': 'first-soon' });
-    element = h('div', { class: 'page overview' }, h('h1', { class: 'visually-hidden' }, 'Overview'), this.verdict,
-        part('Nodes', this.nodes, '/cluster', 'Node details'),
-        part('Capacity', this.capacity, '/space', 'What uses the space'),
-        part('Warnings', this.soon),
-        part('Waiting', this.waiting, '/locks', 'All locks'),
-        part('Recent changes', this.changes, '/events', 'All changes'));
+    changes = new RecentChanges();
+    waiting = new LinkList();
 
     /** @param {App} app */
     constructor(app) {
         this.app = app;
-        this.jobs = new JobFeed(app.http, () => ({ limit: JOBS, problems: true }), () => this.#drawWarnings());
-        this.streams = createTotalsFeed(app.http, () => this.#drawWarnings());
+        this.warnings = new Warnings(app);
+        this.element = h('div', { class: 'page overview' }, h('h1', { class: 'visually-hidden' }, 'Overview'), this.verdict,
+            part('Nodes', this.nodes, '/cluster', 'Node details'),
+            part('Capacity', this.capacity, '/space', 'What uses the space'),
+            part('Warnings', h('div', { 'data-testid': 'first-soon' }, this.warnings.element)),
+            part('Waiting', h('div', { 'data-testid': 'first-waiting' }, this.waiting.element), '/locks', 'All locks'),
+            part('Recent changes', this.changes.element, '/events', 'All changes'));
         app.health.current.follow(() => this.#draw());
         app.health.outdated.follow(() => this.#draw());
     }
 
     show() {
+        this.warnings.start();
         if (this.#shown) {
             return;
         }
@@ -78,8 +73,6 @@ class OverviewView {
             this.#locks = frame;
             this.#drawWaiting();
         });
-        this.jobs.start();
-        this.streams.start();
         this.#draw();
         this.#asked = -1;
         this.#timer = setInterval(() => void this.#ask(), ASK_MS);
@@ -89,17 +82,8 @@ class OverviewView {
     hide() {
         this.#shown = false;
         this.#unfollow();
-        this.jobs.stop();
-        this.streams.stop();
+        this.warnings.stop();
         clearInterval(this.#timer);
-    }
-
-    /** @param {HTMLElement} element @param {string} key says whether anything is new @param {() => import('../../lib/dom.js').Child[]} make */
-    #put(element, key, make) {
-        if (this.#drawn.get(element) !== key) {
-            this.#drawn.set(element, key);
-            fill(element, ...make());
-        }
     }
 
     #draw() {
@@ -112,20 +96,20 @@ class OverviewView {
         } else {
             this.#drawUnknownHealth();
         }
-        this.#drawWarnings();
+        this.warnings.draw();
         this.#drawWaiting();
         this.#drawChanges();
     }
 
     /** @param {HTMLElement} element @param {string} text */
     #putText(element, text) {
-        this.#put(element, text, () => [h('p', { class: 'quiet' }, visible(text))]);
+        redraw(element, [text], () => [h('p', { class: 'quiet' }, visible(text))]);
     }
 
     #drawUnknownHealth() {
         const { silent, outdated } = this.app.health;
         const sentence = silent.value ? describeUnknown(outdated.value) : 'Loading the cluster status.';
-        this.#put(this.verdict, sentence, () => [
+        redraw(this.verdict, [sentence], () => [
             h('span', { class: 'first-dot', 'data-standing': 'unknown', 'aria-hidden': 'true' }), h('div', {}, h('h2', {}, sentence))]);
         [this.nodes, this.capacity].forEach((element) => this.#putText(element, silent.value ? 'Unknown.' : 'Loading.'));
     }
@@ -133,47 +117,17 @@ class OverviewView {
     /** @param {ClusterFrame} frame */
     #drawHealth(frame) {
         const { standing, sentence, nextStep = '', remedy = '', summary } = frame;
-        this.#put(this.verdict, [standing, sentence, nextStep, remedy, summary].join('\n'), () => [
+        redraw(this.verdict, [standing, sentence, nextStep, remedy, summary], () => [
             h('span', { class: 'first-dot', 'data-standing': standing, 'aria-hidden': 'true' }),
             h('div', {}, h('h2', {}, visible(sentence)), nextStep !== '' && h('p', {}, visible(nextStep)),
                 remedy !== '' && h('details', {}, h('summary', {}, 'If that is not possible'), h('pre', { class: 'code' }, remedy)),
                 h('p', { class: 'quiet' }, h('code', {}, 'doozer status'), ': ', visible(summary)))]);
         const nodes = [...frame.nodes].sort((a, b) => Number(b.voter ?? false) - Number(a.voter ?? false) || (a.name ?? a.node).localeCompare(b.name ?? b.node, 'en', { numeric: true }));
         const cells = (/** @type {ClusterNode} */ node) => [stateOf(node, frame.at), node.clusterRole, bytes(node.freeBytes)];
-        this.#put(this.nodes, JSON.stringify(nodes.map((node) => [node.node, node.needsAttention, cells(node)])),
+        redraw(this.nodes, nodes.map((node) => [node.node, node.needsAttention, cells(node)]),
             () => [h('table', { class: 'plain' }, h('thead', {}, h('tr', {}, ...['Node', 'Role', 'State', 'Disk'].map((name) => h('th', { scope: 'col' }, name)))),
                 h('tbody', {}, ...nodes.map((node) => row(node, frame.at))))]);
-        this.#put(this.capacity, frame.capacity.map(describeCapacity).join(), () => frame.capacity.map(drawCapacity));
-    }
-
-    #drawWarnings() {
-        const frame = this.app.health.current.value;
-        const soon = (frame?.nodes ?? [])
-            .flatMap((node) => (node.notices ?? []).map((notice) => [node.name ?? node.node, notice]));
-        const { silent, outdated } = this.app.health;
-        if (silent.value) {
-            this.#putText(this.soon, 'Unknown.');
-            return;
-        }
-        const list = outdated.value === '' ? this.jobs.list : { jobs: [], problems: 0 };
-        const jobs = list.jobs.map(({ name, problem = '' }) => [name, problem]);
-        const more = list.problems - jobs.length;
-        const unknownJobs = outdated.value === '' ? this.jobs.unknown : `The state of the jobs and streams is unknown, because ${outdated.value}.`;
-        const providers = outdated.value === '' ? this.streams.list.providers.filter(({ problem }) => problem !== undefined) : [];
-        const unknownStreams = outdated.value === '' ? this.streams.outdated : '';
-        const unknown = [unknownJobs, unknownStreams, describeSilentNodes(frame)].filter((text) => text !== '');
-        if (this.app.session.current.value?.token) {
-            unknown.push('Only the jobs and streams that this access token may read are examined.');
-        }
-        this.#put(this.soon, JSON.stringify([soon, jobs, more, providers, unknown]), () => (soon.length + jobs.length + providers.length + unknown.length === 0
-            ? [h('p', { class: 'quiet' }, 'No job or stream event has failed or is late, and no certificate expires within two weeks.')]
-            : [h('ul', { class: 'plain-list' }, ...soon.map(([name, notice]) => h('li', {}, ...(notice.includes(name) ? [] : [h('strong', {}, visible(name)), ': ']), visible(notice))),
-                ...jobs.map(([name, problem]) => h('li', { class: 'notice warning' },
-                    'Job ', h('a', { href: `/jobs?job=${encodeURIComponent(name)}` }, visible(name)), ' ', visible(problem))),
-                more > 0 && h('li', {}, h('a', { href: '/jobs' }, plural(more, 'more job'))),
-                ...providers.map((provider) => h('li', { class: 'notice warning' },
-                    h('a', { href: '/streams' }, 'Streams'), ' of the provider ', describeProvider(provider), ': ', provider.problem)),
-                ...unknown.map((text) => h('li', { class: 'quiet' }, visible(text))))]));
+        redraw(this.capacity, frame.capacity.map(describeCapacity), () => frame.capacity.map(drawCapacity));
     }
 
     async #ask() {
@@ -198,46 +152,45 @@ class OverviewView {
     #drawChanges() {
         const changes = this.#changes ?? [];
         const reason = this.app.health.outdated.value || this.#changesProblem;
-        const unknown = reason === '' ? '' : `Later changes may be missing: ${reason}.`;
-        if (this.#changes === null || (changes.length === 0 && unknown !== '')) {
-            this.#putText(this.changes, reason === '' ? 'Loading.' : `Unknown: ${reason}.`);
-            return;
+        let note = '';
+        if (reason !== '') {
+            note = changes.length === 0 ? `Unknown: ${reason}.` : `Later changes may be missing: ${reason}.`;
+        } else if (this.#changes === null) {
+            note = 'Loading.';
+        } else if (changes.length === 0) {
+            const scope = this.app.session.current.value?.token ? ' that this access token may read' : '';
+            note = `The history has no application changes${scope}.`;
         }
-        this.#put(this.changes, JSON.stringify([unknown, changes.map(({ path, revision }) => [path, revision])]), () => (changes.length === 0
-            ? [h('p', { class: 'quiet' }, `The history has no application changes${this.app.session.current.value?.token ? ' that this access token may read' : ''}.`)]
-            : [unknown !== '' && h('p', { class: 'unknown' }, visible(unknown)), h('table', { class: 'plain' }, h('thead', {}, h('tr', {}, ...['When', 'File', 'Change', 'By'].map((name) => h('th', { scope: 'col' }, name)))),
-                h('tbody', {}, ...changes.map((change) => h('tr', {},
-                    h('td', { class: 'when' }, change.time === undefined ? `revision ${integer(change.revision)}` : moment(change.time)),
-                    h('td', { class: 'code' }, h('a', { href: link('history', change.path), title: 'View or restore earlier versions' }, readable(change.path))),
-                    h('td', {}, change.kind === 'delete' ? 'deleted' : change.previous === undefined ? 'created' : (change.changes ?? 1) > 1 ? `written ${integer(change.changes)} times` : 'changed'),
-                    h('td', {}, visible(change.author ?? 'Unknown'))))))]));
+        this.changes.draw(changes, note);
     }
 
     #drawWaiting() {
         const outdated = this.app.health.outdated.value;
-        if (outdated !== '') {
-            this.#putText(this.waiting, describeUnknown(outdated));
+        if (outdated !== '' || this.#locks === null) {
+            this.waiting.draw([remark(outdated === '' ? 'Loading the locks.' : describeUnknown(outdated))]);
             return;
         }
-        const locks = (this.#locks?.locks ?? []).filter((lock) => (lock.waiting ?? 0) > 0).slice(0, LOCKS);
-        const now = this.#locks?.at ?? Date.now();
-        const rows = locks.map((lock) => ({ name: lock.name, href: '/locks', text: `${plural(lock.waiting ?? 0, 'process', 'processes')} ${lock.waiting === 1 ? 'waits' : 'wait'}; ${holder(lock, now)}` }));
-        const unknown = this.#locks === null ? 'Loading the locks.' : describeUnexamined(this.#locks);
-        const contended = this.#locks?.contended ?? 0;
-        this.#put(this.waiting, JSON.stringify([rows, contended, unknown]), () => (rows.length === 0 ? [h('p', { class: 'quiet' }, unknown || 'No process is waiting for a lock.')]
-            : [h('ul', { class: 'plain-list' }, ...rows.map(({ name, href, text }) => h('li', {}, h('a', { href }, visible(name)), ': ', visible(text))),
-                contended > rows.length && h('li', { class: 'quiet' }, `These ${rows.length} of ${integer(contended)} contended locks have the most waiters.`),
-                unknown !== '' && h('li', { class: 'quiet' }, unknown))]));
+        const { locks, contended, at } = this.#locks;
+        const lines = locks.filter((lock) => (lock.waiting ?? 0) > 0).slice(0, LOCKS).map((lock) => describeQueue(lock, at));
+        if (contended > lines.length) {
+            lines.push(remark(`These ${lines.length} of ${integer(contended)} contended locks have the most waiters.`));
+        }
+        const unknown = describeUnexamined(this.#locks);
+        if (unknown !== '' || lines.length === 0) {
+            lines.push(remark(unknown || 'No process is waiting for a lock.'));
+        }
+        this.waiting.draw(lines);
     }
 }
 
-/** @param {ClusterFrame | null} frame @returns {string} */
-function describeSilentNodes(frame) {
-    if (frame === null) {
-        return 'Loading the nodes.';
-    }
-    const silent = frame.nodes.filter((node) => !node.reachable).length;
-    return silent > 0 ? `The warnings of ${plural(silent, 'unreachable node')} are unknown.` : '';
+/**
+ * @param {import('../../types.js').LockInfo} lock
+ * @param {number} now
+ * @returns {import('./link-list.js').Line}
+ */
+function describeQueue(lock, now) {
+    const link = { text: lock.name, href: `/locks?${new URLSearchParams({ search: lock.name })}` };
+    return { link, text: `: ${plural(lock.waiting ?? 0, 'process waits', 'processes wait')}; ${holder(lock, now)}` };
 }
 
 /** @param {string} title @param {HTMLElement} body @param {string} [href] @param {string} [more] */

@@ -221,9 +221,11 @@ class PaxosView {
         const { nodes, leader, ballot } = this.#present;
         const { voters, majority } = quorumOf(this.#present);
         const slots = this.#traffic.perSecond('decided');
+        const isEarlier = this.#state.ballot !== ballot && leader !== undefined;
         this.summary.show(nodes.size === 0 ? 'Loading the Paxos messages.'
             : `${leader ? `${this.#name(leader)} is the leader with ballot ${shortBallot(ballot)}.` : 'No leader is known.'} ${plural(voters, 'voter')}, the majority is ${majority}.`
-            + (this.#mode === 'live' || slots < 2 ? '' : ` The cluster decides about ${integer(Math.round(slots))} slots per second; slow motion shows some of them.`));
+            + (this.#mode === 'live' || slots < 2 ? '' : ` The cluster decides about ${integer(Math.round(slots))} slots per second; slow motion shows some of them.`),
+        isEarlier && ' The picture shows a moment before that election.');
     }
 
     #drawElections() {

@@ -34,7 +34,11 @@ export class Ring {
     messages = svg('g');
     element = svg('svg', { class: 'ring', viewBox: `0 0 ${WIDTH} ${HEIGHT}`, 'aria-hidden': 'true' }, this.edges, this.trails, this.circles, this.messages);
 
-    /** @param {State} state @param {(id: string | undefined) => string} name @param {State} present decides who responds and who leads */
+    /**
+     * @param {State} state
+     * @param {(id: string | undefined) => string} name
+     * @param {State} present Decides which nodes respond, and whether any node leads.
+     */
     draw(state, name, present) {
         const ids = orderedIds(state, name);
         if (ids.join() !== this.#shape) {
@@ -45,10 +49,12 @@ export class Ring {
             const drawn = this.#nodes.get(id);
             if (drawn) {
                 const reachable = present.nodes.get(id)?.reachable ?? false;
-                const leads = present.leader === id && reachable;
+
+                // The leader belongs to the same moment as the promises and the messages beside it.
+                const leads = state.leader === id && present.leader !== undefined && reachable;
                 set(drawn.group, 'data-role', !reachable ? 'away' : leads ? 'leader' : node.voter ? 'voter' : 'follower');
                 setText(drawn.name, name(id));
-                setText(drawn.role, !reachable ? 'not responding' : leads ? `leader, ballot ${shortBallot(present.ballot)}` : node.voter ? `voter, promised ${shortBallot(node.promised)}` : 'no vote');
+                setText(drawn.role, !reachable ? 'not responding' : leads ? `leader, ballot ${shortBallot(state.ballot)}` : node.voter ? `voter, promised ${shortBallot(node.promised)}` : 'no vote');
                 setText(drawn.number, reachable ? integer(node.decided) : '?');
             }
         }

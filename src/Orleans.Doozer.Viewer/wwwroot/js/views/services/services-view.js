@@ -6,19 +6,18 @@ import { arrange } from '../../lib/arrange.js';
 import { contentOf } from '../../lib/bytes.js';
 import { fill, h, set, setText } from '../../lib/dom.js';
 import { about, moment, plural } from '../../lib/format.js';
-import { ListFilter } from '../../lib/list-filter.js';
 import { link } from '../../lib/paths.js';
 import { tableHead } from '../../lib/table.js';
 import { formatLabel } from '../../lib/value-format.js';
 import { visible, visibleText } from '../../lib/visible.js';
+import { AddressedFilter } from '../addressed-filter.js';
 import { PolledPage } from '../polled-page.js';
+import { findAddressProblem } from './service-address.js';
 
 /**
  * @typedef {import('../../types.js').FoundFile} FoundFile
  * @typedef {import('../../types.js').FindAnswer} FindAnswer
  */
-
-const WILDCARD_HOSTS = ['0.0.0.0', '[::]'];
 
 class AddressRow {
     address = h('a', { class: 'lock-name', 'data-testid': 'instance' });
@@ -84,19 +83,10 @@ const directoryOf = (file) => file.path.split('/')[2];
 const serviceOf = (file) => nameOf(directoryOf(file)).toUpperCase();
 
 /**
- * Explains why .NET clients ignore an address (ServiceAddress.FindProblem), or returns an empty string.
  * @param {FoundFile} file
  * @returns {string}
  */
-function findProblem(file) {
-    const text = contentOf(file);
-    const address = file.encoding === 'text' && URL.canParse(text) ? new URL(text) : null;
-    if (!address?.hostname) {
-        return 'Clients ignore this entry, because it is not a URL with a host.';
-    }
-    const isWildcard = address.port === '0' || WILDCARD_HOSTS.includes(address.hostname);
-    return isWildcard ? 'Clients ignore this entry, because its host or port is a wildcard.' : '';
-}
+const findProblem = (file) => findAddressProblem(file.encoding === 'text' ? contentOf(file) : '');
 
 /**
  * @param {string} directory
@@ -120,11 +110,16 @@ export function create(app) {
     const cards = new Map();
     /** @type {FindAnswer | null} */
     let found = null;
-    const filter = new ListFilter('Search by service, address or owner', 'Only invalid addresses', draw);
+    const filter = new AddressedFilter('Search by service, address or owner', 'Only invalid addresses', draw);
     const page = new PolledPage(app.health, 'Services', async (signal) => {
         found = await findAll(app.http, { glob: '/service/**' }, signal);
         draw();
     });
+    page.onShow = () => {
+        if (filter.restore()) {
+            draw();
+        }
+    };
     page.content.before(filter.element);
     page.content.after(filter.rest);
     return page;

@@ -6,7 +6,7 @@ import { fill, h, set, setText } from '../../lib/dom.js';
 import { about, bytes, moment } from '../../lib/format.js';
 import { visible } from '../../lib/visible.js';
 import { describeBatch } from './batch-details.js';
-import { redraw } from './redraw.js';
+import { redraw } from '../redraw.js';
 import { DISCARD_WARNING } from './repair.js';
 import { countBatches, createBadge, HANG_ADVICE } from './stream-words.js';
 
@@ -51,10 +51,9 @@ export class BatchCard {
      */
     draw(batch, report) {
         this.#shown = { batch, report };
-        const { id, state, published, due, failure } = batch;
-        const age = published === undefined ? '' : `${moment(published)}, ${about(Math.max(report.time - published, 0))} ago, `;
+        const { id, state, failure } = batch;
         setText(this.name, `Batch ${id}`);
-        setText(this.facts, `${age}${bytes(batch.bytes)}${due === undefined ? '' : `, due ${moment(due)}`}`);
+        setText(this.facts, describeFacts(batch, report.time));
         redraw(this.badge, [state], () => [createBadge(state)]);
         redraw(this.reason, [failure], () => [visible([failure?.subscriber, failure?.reason].filter(Boolean).join(': '))]);
         set(this.reason, 'hidden', failure === undefined || this.#isOpen);
@@ -105,12 +104,28 @@ export class BatchCard {
         const { batch, report } = /** @type {Shown} */ (this.#shown);
         return {
             subject: `batch ${batch.id}`,
+            count: 1,
             scope: command === 'retry' ? ['This delivers only this batch again.'] : describeDiscard(batch, report),
             warning: command === 'retry' ? report.retryWarning : DISCARD_WARNING,
             route: '/api/batch',
             parameters: { path: batch.path },
         };
     }
+}
+
+/**
+ * @param {Batch} batch
+ * @param {number} now
+ * @returns {string}
+ */
+function describeFacts({ published, failedAt, due, bytes: size }, now) {
+    const when = (/** @type {number} */ time) => `${moment(time)} (${about(Math.max(now - time, 0))} ago)`;
+    return [
+        published !== undefined && `published ${when(published)}`,
+        failedAt !== undefined && `failed ${when(failedAt)}`,
+        due !== undefined && `due ${moment(due)}`,
+        bytes(size),
+    ].filter(Boolean).join(', ');
 }
 
 /**
@@ -139,9 +154,7 @@ function describeDiscard({ state, due, failure }, { stream }) {
     if (others > 0) {
         sentences.push(` The ${countBatches(others, 'other queued')} will still be delivered.`);
     }
-
-    // Without a readable record, the subscriber of a blocking batch may hang too.
-    if ((state === 'waiting' && !lacksRoom) || (failure === undefined && state === 'blocking')) {
+    if (state === 'waiting' && !lacksRoom) {
         sentences.push(` ${HANG_ADVICE}`);
     }
     return sentences;

@@ -27,7 +27,7 @@ import { describeCause, HANG_ADVICE } from './stream-words.js';
 
 const WITHOUT_RECORD = new Map([
     ['failed', "No cause is recorded. The silos' logs have it, in an error that names this batch's path."],
-    ['blocking', "No cause is recorded. The silos' logs have it."],
+    ['waiting', "The recorded cause cannot be read. The silos' logs have it."],
 ]);
 
 /**

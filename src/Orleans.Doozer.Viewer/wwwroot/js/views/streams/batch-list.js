@@ -4,15 +4,17 @@
 import { arrange } from '../../lib/arrange.js';
 import { fill, h, set } from '../../lib/dom.js';
 import { about, integer, moment } from '../../lib/format.js';
-import { ListFilter } from '../../lib/list-filter.js';
-import { readable } from '../../lib/readable.js';
 import { visible } from '../../lib/visible.js';
+import { AddressedFilter } from '../addressed-filter.js';
 import { Summary } from '../summary.js';
 import { BatchCard } from './batch-card.js';
-import { redraw } from './redraw.js';
+import { redraw } from '../redraw.js';
 import { DISCARD_WARNING, Repairs } from './repair.js';
 import { createBatchFeed, ENTRIES_MAX } from './stream-feeds.js';
-import { countBatches, createBadge, describeEncryption, describeProvider, describeUnexamined, HANG_ADVICE } from './stream-words.js';
+import {
+    countBatches, createBadge, describeCause, describeEncryption, describeProvider, describeUnexamined, displayName, ENCRYPTED,
+    HANG_ADVICE, linkToStream,
+} from './stream-words.js';
 
 /**
  * @typedef {import('./stream-feeds.js').StreamName} StreamName
@@ -26,16 +28,20 @@ export class BatchList {
     #name = { service: '', provider: '', stream: '' };
     #hasOpenedFirst = false;
 
+    back = h('a', { href: '/streams' }, 'All streams');
     heading = h('h1', { class: 'stream-name' });
     badge = h('span');
     provider = h('p');
-    encryption = h('p', { class: 'notice', hidden: true }, ...describeEncryption());
+    encryption = h('p', { class: 'notice', hidden: true, 'data-testid': 'encryption' });
+    readOnly = h('p', { class: 'notice', hidden: true, 'data-testid': 'read-only' },
+        "This session may not write the provider's files, so it cannot retry or discard batches. To do that, sign in with a "
+        + 'secret or an access token that may.');
     cards = h('div', { class: 'stream-batches dated' });
 
     /** @param {import('../../main.js').App} app */
     constructor(app) {
         this.app = app;
-        this.filter = new ListFilter('Search by batch ID', 'Only batches that need attention', () => this.feed.refresh());
+        this.filter = new AddressedFilter('Search by batch ID', 'Only batches that need attention', () => this.feed.refresh());
         this.feed = this.#createFeed();
         this.repairs = new Repairs(app.http, () => this.feed.refresh());
         this.summary = new Summary(app.health, { 'data-testid': 'stream-summary' });
@@ -45,10 +51,10 @@ export class BatchList {
         this.discardAll = this.repairs.createButton('Discard all, including healthy', 'discard', () => this.#describeAll());
         const buttons = h('div', { class: 'stream-actions' }, this.retryFailed, this.discardFailed, this.discardAll);
         this.element = h('div', { class: 'page streams' },
-            h('p', {}, h('a', { href: '/streams' }, 'All streams')),
+            h('p', {}, this.back),
             h('div', { class: 'page-head' }, this.heading, this.badge, this.provider),
             h('div', { class: 'card stream-bar' }, this.summary.element, buttons),
-            this.repairs.element, this.encryption, this.filter.element, this.cards, this.filter.rest);
+            this.repairs.element, this.readOnly, this.encryption, this.filter.element, this.cards, this.filter.rest);
     }
 
     /**
@@ -61,11 +67,10 @@ export class BatchList {
         }
         this.#name = name;
         this.#hasOpenedFirst = false;
-        this.filter.clear();
         this.repairs.clear();
         this.feed.stop();
         this.feed = this.#createFeed();
-        fill(this.heading, readable(name.stream));
+        fill(this.heading, displayName(name.stream));
         fill(this.provider, 'Provider ', describeProvider(name));
     }
 
@@ -76,15 +81,17 @@ export class BatchList {
     #draw() {
         const report = this.feed.list;
         const { stream, batches, matching, writable } = report;
-        const { backlog = 0, failed = 0, encrypted = false } = stream ?? {};
+        const { backlog = 0, failed = 0 } = stream ?? {};
         const unknown = this.feed.outdated || describeUnexamined(report.unexamined);
-        this.summary.show(describeStream(stream, unknown), visible(unknown));
+        this.summary.show(describeStream(report, unknown), visible(unknown));
         redraw(this.badge, [stream?.status], () => [stream && createBadge(stream.status)]);
-        set(this.encryption, 'hidden', !encrypted);
+        set(this.encryption, 'hidden', report.encrypted === 0);
+        redraw(this.encryption, [this.#name, report.encrypted], () => this.#describeEncrypted(report.encrypted));
+        set(this.readOnly, 'hidden', writable || stream === undefined);
         set(this.retryFailed, 'hidden', !writable || failed === 0);
         set(this.discardFailed, 'hidden', !writable || failed === 0);
         set(this.discardAll, 'hidden', !writable || backlog === 0);
-        this.filter.isPartial = unknown !== '';
+        this.filter.isPartial = unknown !== '' || (report.encrypted > 0 && this.#name.stream !== ENCRYPTED);
         this.filter.count(batches.length, matching, batches.length < ENTRIES_MAX);
         arrange(this.cards, this.#cards, batches, (batch) => batch.id, () => new BatchCard(this.app.http, this.repairs),
             (card, batch) => card.draw(batch, report));
@@ -97,6 +104,18 @@ export class BatchList {
     }
 
     /**
+     * @param {number} count
+     * @returns {import('../../lib/dom.js').Child[]}
+     */
+    #describeEncrypted(count) {
+        if (this.#name.stream === ENCRYPTED) {
+            return describeEncryption();
+        }
+        const link = h('a', { href: linkToStream({ ...this.#name, stream: ENCRYPTED }) }, countBatches(count, 'encrypted'));
+        return [link, ' of the provider may belong to this stream. ', ...describeEncryption()];
+    }
+
+    /**
      * @param {string} warning
      * @returns {Request}
      */
@@ -104,6 +123,7 @@ export class BatchList {
         const { stream, at } = this.feed.list;
         return {
             subject: countBatches(stream?.failed ?? 0, 'failed'),
+            count: stream?.failed ?? 0,
             scope: ['This takes all failed batches of ', this.#describeName(), '. Queued batches stay.',
                 this.#describeUncounted()],
             warning,
@@ -118,12 +138,13 @@ export class BatchList {
         const { backlog = 0, failed = 0, scheduled = 0, blockedBy } = stream ?? {};
         return {
             subject: countBatches(backlog + failed),
+            count: backlog + failed,
             scope: [
                 `This takes ${integer(backlog)} queued and ${integer(failed)} failed batches of `, this.#describeName(), ', ',
                 h('strong', {}, 'including healthy ones that only wait for their turn'),
                 ', as ', h('code', {}, 'doozer streams discard --queued'), ' does. ',
                 blockedBy !== undefined && 'To keep those, cancel, and discard only the blocking batch. ',
-                'Batches that are published from now on stay.',
+                'Batches that are published or that fail from now on stay.',
                 scheduled > 0 && ' So do the scheduled ones.',
                 this.#describeUncounted(),
             ],
@@ -144,23 +165,26 @@ export class BatchList {
         if (this.feed.list.stream?.encrypted) {
             return h('span', {}, h('strong', {}, 'all encrypted streams'), ' of the provider ', describeProvider(this.#name));
         }
-        return h('span', {}, 'the stream ', h('strong', {}, readable(this.#name.stream)));
+        return h('span', {}, 'the stream ', h('strong', {}, displayName(this.#name.stream)));
     }
 }
 
 /**
- * @param {import('./stream-feeds.js').Stream | undefined} stream
+ * @param {import('./stream-feeds.js').BatchList} report
  * @param {string} unknown
  * @returns {string}
  */
-function describeStream(stream, unknown) {
+function describeStream({ stream, encrypted }, unknown) {
+    if (stream === undefined && encrypted > 0) {
+        return 'The state of this stream is unknown, because its provider has encrypted batches. ';
+    }
     if (stream === undefined) {
         return unknown === '' ? 'This stream has no queued or failed events.' : '';
     }
-    const { status, backlog, failed, age, blockedBy } = stream;
+    const { backlog, failed, age } = stream;
     const oldest = age === undefined ? '' : ` The oldest has been queued for ${about(age)}.`;
     const counts = `${countBatches(backlog, 'queued')}, ${integer(failed)} failed.`;
-    return `${counts}${oldest}${describeDelay(status, blockedBy)}${describeScheduled(stream)} `;
+    return `${counts}${oldest}${describeDelay(stream)}${describeScheduled(stream)} `;
 }
 
 /**
@@ -180,16 +204,15 @@ function describeScheduled({ scheduled, overdue, nextDue }) {
 }
 
 /**
- * @param {string} status
- * @param {string | undefined} blockedBy
+ * @param {import('./stream-feeds.js').Stream} stream
  * @returns {string}
  */
-function describeDelay(status, blockedBy) {
+function describeDelay({ status, blockedBy, waitsFor }) {
     if (blockedBy !== undefined) {
         return ` Batch ${blockedBy} blocks the later events of its stream.`;
     }
-    if (status === 'blocked') {
-        return ` A subscriber does not answer. ${HANG_ADVICE}`;
+    if (waitsFor !== undefined) {
+        return waitsFor.unanswered ? ` A subscriber does not answer. ${HANG_ADVICE}` : ` ${describeCause(waitsFor.cause)}`;
     }
     if (status === 'delayed') {
         return " No cause is recorded. If the backlog does not shrink, check that the application's silos run and add this "

@@ -12,10 +12,13 @@ import { countBatches } from './stream-words.js';
  * @typedef {object} Request
  * @property {'retry' | 'discard'} command
  * @property {string} subject The batches, such as "2 failed batches".
+ * @property {number} count Their number.
  * @property {Child[]} scope Says which batches are taken, and which stay.
  * @property {string} warning
  * @property {string} route
  * @property {Record<string, string | number>} parameters
+ *
+ * @typedef {{ done: number }} Progress The number of batches that all attempts of a request are known to have taken.
  */
 
 export const DISCARD_WARNING = 'Discarded events are deleted, and subscribers that have not handled them never will.';
@@ -68,13 +71,18 @@ export class Repairs {
             h('p', { class: 'repair-scope' }, ...request.scope),
             request.warning !== '' && h('p', { class: isDiscard ? 'notice danger' : 'notice warning' }, request.warning),
             h('div', { class: 'editor-bar' }, agree, decline), command.element);
+        const progress = { done: 0 };
         command.bind(decline, () => dialog.close());
         command.bind(agree, async () => {
             // Escape closes the dialog but does not stop the command, whose progress and failure must stay visible.
-            dialog.onclose = () => fill(this.element, command.element);
+            dialog.onclose = () => {
+                if (this.element.isConnected) {
+                    fill(this.element, command.element);
+                }
+            };
             let result = '';
             const send = async () => {
-                result = await this.#send(request);
+                result = await this.#send(request, progress);
             };
             const succeeded = await command.run(agree, texts, send);
             dialog.onclose = null;
@@ -89,31 +97,48 @@ export class Repairs {
     /**
      * Repeats a request until no batch remains, because the node takes a limited number at a time.
      * @param {Request} request
+     * @param {Progress} progress
      * @returns {Promise<string>} The result.
      */
-    async #send({ command, route, parameters }) {
-        let done = 0;
-        let gone = 0;
+    async #send(request, progress) {
+        const { command, route, parameters } = request;
         try {
-            for (let remaining = 1; remaining > 0;) {
-                /** @type {{ done: number, gone: number, remaining: number }} */
-                const result = await this.http.change('POST', route, { ...parameters, command });
-                done += result.done;
-                gone += result.gone;
-                remaining = result.remaining;
+            for (;;) {
+                /** @type {{ done: number, kept: number, remaining: number }} */
+                const { done, kept, remaining } = await this.http.change('POST', route, { ...parameters, command });
+                progress.done += done;
+                if (remaining === 0) {
+                    return describeResult(request, progress.done, kept);
+                }
             }
         } catch (error) {
-            if (done > 0 && error instanceof Error) {
-                error.message = `after ${countBatches(done)}, ${error.message}`;
+            if (progress.done > 0 && error instanceof Error) {
+                error.message = `after ${countBatches(progress.done)}, ${error.message}`;
             }
             throw error;
         } finally {
             this.changed();
         }
-        if (done === 0) {
-            return 'Nothing was changed, because the batches had already been delivered, moved or deleted.';
-        }
-        const rest = gone > 0 ? ` A silo or another operator had removed ${countBatches(gone)} meanwhile.` : '';
-        return `${TEXTS[command].done} ${countBatches(done)}.${rest}`;
     }
+}
+
+/**
+ * Accounts for every batch that the user has confirmed.
+ * @param {Request} request
+ * @param {number} done
+ * @param {number} kept The number of batches that the node has spared, because they changed after the list was read.
+ * @returns {string}
+ */
+function describeResult({ command, count, parameters }, done, kept) {
+    const sentences = [`${TEXTS[command].done} ${countBatches(done)}.`];
+    if (kept > 0) {
+        sentences.push(`Kept ${countBatches(kept)} that had failed or been retried meanwhile.`);
+    }
+
+    // A batch that has failed meanwhile was counted only by a request that includes the queued ones.
+    const gone = count - done - (parameters.batches === 'all' ? kept : 0);
+    if (gone > 0) {
+        sentences.push(`${countBatches(gone)} had already been delivered, retried or discarded.`);
+    }
+    return sentences.join(' ');
 }

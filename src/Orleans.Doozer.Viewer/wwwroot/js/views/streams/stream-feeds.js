@@ -27,7 +27,9 @@ import { PolledFeed } from '../polled-feed.js';
  * @property {number} scheduled The number of delayed batches that have not entered the queue.
  * @property {number} overdue
  * @property {number} [nextDue]
+ * @property {number} [failedAt] When its newest failed batch has failed.
  * @property {string} [blockedBy]
+ * @property {Failure} [waitsFor] Why the stream is blocked, if no batch is known to block it.
  * @property {string} [subscriber]
  * @property {string} [lastError]
  * @property {boolean} encrypted
@@ -36,18 +38,16 @@ import { PolledFeed } from '../polled-feed.js';
  * @property {string} id
  * @property {string} path
  * @property {string} state
- * @property {number} [published]
+ * @property {number} [published] Absent for a failed batch without a readable record.
+ * @property {number} [failedAt]
  * @property {number} [due] When a delayed batch enters its queue.
  * @property {number} bytes
  * @property {string} [record] The path of its newest record.
  * @property {Failure} [failure]
  *
- * @typedef {object} Totals
- * @property {number} providerCount
- * @property {Provider[]} providers
- *
  * @typedef {object} StreamList
  * @property {number} at
+ * @property {number} time
  * @property {number} providerCount
  * @property {Provider[]} providers
  * @property {string} retryWarning
@@ -55,6 +55,7 @@ import { PolledFeed } from '../polled-feed.js';
  * @property {number} problems
  * @property {number} examined
  * @property {number} unexamined
+ * @property {number} encrypted The number of batches that a search cannot cover.
  * @property {number} matching
  * @property {Stream[]} streams
  *
@@ -66,6 +67,7 @@ import { PolledFeed } from '../polled-feed.js';
  * @property {Stream} [stream] Absent if the stream has no batches.
  * @property {number} examined
  * @property {number} unexamined
+ * @property {number} encrypted The number of the provider's batches whose stream is unknown.
  * @property {number} matching
  * @property {Batch[]} batches
  *
@@ -81,19 +83,6 @@ const BATCHES_PER_MS = 10;
 const PAUSE_MAX_MS = 10_000;
 
 /**
- * Polls the totals of the providers, for which the node reads no batches.
- * @param {Http} http
- * @param {() => void} changed
- * @returns {PolledFeed<Totals>}
- */
-export function createTotalsFeed(http, changed) {
-    /** @type {Totals} */
-    const empty = { providerCount: 0, providers: [] };
-    const parameters = () => new URLSearchParams();
-    return new PolledFeed(http, { subject: 'streams', route: '/api/stream-totals', empty, parameters }, changed);
-}
-
-/**
  * @param {Http} http
  * @param {ListFilter} filter
  * @param {() => void} changed
@@ -102,8 +91,8 @@ export function createTotalsFeed(http, changed) {
 export function createStreamFeed(http, filter, changed) {
     /** @type {StreamList} */
     const empty = {
-        at: 0, providerCount: 0, providers: [], retryWarning: '', count: 0, problems: 0, examined: 0, unexamined: 0, matching: 0,
-        streams: [],
+        at: 0, time: 0, providerCount: 0, providers: [], retryWarning: '', count: 0, problems: 0, examined: 0, unexamined: 0,
+        encrypted: 0, matching: 0, streams: [],
     };
     return new PolledFeed(http, {
         subject: 'streams',
@@ -123,7 +112,9 @@ export function createStreamFeed(http, filter, changed) {
  */
 export function createBatchFeed(http, name, filter, changed) {
     /** @type {BatchList} */
-    const empty = { at: 0, time: 0, writable: false, retryWarning: '', examined: 0, unexamined: 0, matching: 0, batches: [] };
+    const empty = {
+        at: 0, time: 0, writable: false, retryWarning: '', examined: 0, unexamined: 0, encrypted: 0, matching: 0, batches: [],
+    };
     return new PolledFeed(http, {
         subject: 'batches',
         route: '/api/stream',

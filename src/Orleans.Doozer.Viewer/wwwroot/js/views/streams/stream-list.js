@@ -3,16 +3,17 @@
 
 import { arrange } from '../../lib/arrange.js';
 import { h, set, setText } from '../../lib/dom.js';
-import { about, integer, plural } from '../../lib/format.js';
-import { ListFilter } from '../../lib/list-filter.js';
-import { readable } from '../../lib/readable.js';
+import { about, integer, moment, plural } from '../../lib/format.js';
 import { tableHead } from '../../lib/table.js';
 import { visible } from '../../lib/visible.js';
+import { AddressedFilter } from '../addressed-filter.js';
 import { Summary } from '../summary.js';
-import { redraw } from './redraw.js';
+import { redraw } from '../redraw.js';
 import { DISCARD_WARNING, Repairs } from './repair.js';
 import { createStreamFeed, ENTRIES_MAX } from './stream-feeds.js';
-import { countBatches, createBadge, describeEncryption, describeProvider, describeUnexamined } from './stream-words.js';
+import {
+    countBatches, createBadge, describeEncryption, describeProvider, describeUnexamined, displayName, linkToStream,
+} from './stream-words.js';
 
 /**
  * @typedef {import('./stream-feeds.js').Provider} Provider
@@ -55,6 +56,7 @@ class ProviderBar {
         const { provider, report } = /** @type {{ provider: Provider, report: Report }} */ (this.#shown);
         return {
             subject: countBatches(provider.failed, 'failed'),
+            count: provider.failed,
             scope: ['This takes the failed batches of all streams of the provider ', describeProvider(provider),
                 ', whatever the list is filtered by. Queued batches stay.'],
             warning: command === 'retry' ? report.retryWarning : DISCARD_WARNING,
@@ -79,18 +81,21 @@ class StreamRow {
     /**
      * @param {Stream} report
      * @param {string} origin Distinguishes the stream from those of other providers.
+     * @param {number} now
      */
-    draw(report, origin) {
-        const { service, provider, stream, status, backlog, failed, age, subscriber = '', lastError = '' } = report;
+    draw(report, origin, now) {
+        const { stream, status, backlog, failed, age, failedAt, subscriber = '', lastError = '' } = report;
         redraw(this.name, [origin], () => [
-            h('a', { href: `/streams?${new URLSearchParams({ service, provider, stream })}` }, readable(stream)),
+            h('a', { href: linkToStream(report) }, displayName(stream)),
             origin !== '' && h('div', { class: 'quiet' }, visible(origin)),
         ]);
         redraw(this.status, [status], () => [createBadge(status)]);
         setText(this.backlog, integer(backlog));
         setText(this.failed, integer(failed));
         setText(this.scheduled, integer(report.scheduled));
-        setText(this.age, age === undefined ? '' : about(age));
+        const failure = failedAt === undefined ? '' : `failed ${about(Math.max(now - failedAt, 0))} ago`;
+        setText(this.age, age === undefined ? failure : about(age));
+        set(this.age, 'title', failedAt !== undefined && `Last failure at ${moment(failedAt)}`);
         redraw(this.subscriber, [subscriber], () => [subscriber !== '' && visible(subscriber)]);
         redraw(this.error, [lastError],
             () => (report.encrypted ? describeEncryption() : [lastError !== '' && visible(lastError)]));
@@ -104,6 +109,7 @@ export class StreamList {
     #rows = new Map();
 
     providers = h('div', { class: 'stream-providers dated' });
+    unsearched = h('p', { class: 'notice', hidden: true, 'data-testid': 'unsearched' });
     rows = h('tbody');
     card = h('div', { class: 'card stream-list dated', hidden: true },
         h('table', { class: 'plain' },
@@ -112,14 +118,14 @@ export class StreamList {
     /** @param {import('../../main.js').App} app */
     constructor(app) {
         this.app = app;
-        this.filter = new ListFilter('Search by stream, subscriber or error', 'Only streams that need attention',
+        this.filter = new AddressedFilter('Search by stream, subscriber or error', 'Only streams that need attention',
             () => this.feed.refresh());
         this.feed = createStreamFeed(app.http, this.filter, () => this.#draw());
         this.repairs = new Repairs(app.http, () => this.feed.refresh());
         this.summary = new Summary(app.health, { 'data-testid': 'streams-summary' });
         this.element = h('div', { class: 'page streams' },
             h('div', { class: 'page-head' }, h('h1', {}, 'Streams'), this.summary.element),
-            this.repairs.element, this.providers, this.filter.element, this.card, this.filter.rest);
+            this.repairs.element, this.providers, this.filter.element, this.unsearched, this.card, this.filter.rest);
     }
 
     #draw() {
@@ -129,14 +135,18 @@ export class StreamList {
         this.summary.show(this.#describeCount(unknown), visible(unknown),
             providerCount > providers.length
                 && ` Totals are shown for ${providers.length} of ${integer(providerCount)} providers.`);
-        this.filter.isPartial = unknown !== '';
+        const unsearched = this.filter.search === '' ? 0 : report.encrypted;
+        set(this.unsearched, 'hidden', unsearched === 0);
+        redraw(this.unsearched, [unsearched],
+            () => [`The search cannot cover ${countBatches(unsearched)}. `, ...describeEncryption()]);
+        this.filter.isPartial = unknown !== '' || unsearched > 0;
         this.filter.count(streams.length, matching, streams.length < ENTRIES_MAX);
         set(this.providers, 'hidden', providers.length === 0);
         set(this.card, 'hidden', streams.length === 0);
         arrange(this.providers, this.#bars, providers, ({ service, provider }) => JSON.stringify([service, provider]),
             () => new ProviderBar(this.repairs), (bar, provider) => bar.draw(provider, report));
         arrange(this.rows, this.#rows, streams, ({ service, provider, stream }) => JSON.stringify([service, provider, stream]),
-            () => new StreamRow(), (row, stream) => row.draw(stream, describeOrigin(stream, report)));
+            () => new StreamRow(), (row, stream) => row.draw(stream, describeOrigin(stream, report), report.time));
     }
 
     /**

@@ -3,7 +3,7 @@
 
 import { h } from '../../lib/dom.js';
 import { plural } from '../../lib/format.js';
-import { visible } from '../../lib/visible.js';
+import { countHidden, visible } from '../../lib/visible.js';
 
 /** @typedef {import('../../lib/dom.js').Child} Child */
 
@@ -28,10 +28,48 @@ const CAUSES = new Map([
     ['slow', 'The call to the subscriber is still running, or waits for its turn.'],
     ['timedOut', 'The subscriber did not answer within the response timeout.'],
     ['noRoom', "The store or a token's quota has no room for the subscriber's writes. The batch waits, and does not fail."],
+    ['unknown', 'The cause is unknown here. The batch may be healthy, and wait behind a handler that hangs on an earlier one.'],
 ]);
 
 export const HANG_ADVICE = 'If the handler hangs, first discard any queued batch that would make it hang again, and then '
     + 'restart its silo. A discard alone interrupts no running handler.';
+
+/** The name that stands for the streams of all encrypted batches of a provider. */
+export const ENCRYPTED = '(encrypted)';
+
+/**
+ * Shows a stream's name without its escapes, unless it could then be taken for another name or could not be typed. A name with
+ * escapes is that of `doozer streams`. The node searches both forms.
+ * @param {string} name
+ * @returns {string}
+ */
+export function displayName(name) {
+    let parts;
+    try {
+        parts = name.split('/').map(decodeURIComponent);
+    } catch (error) {
+        if (!(error instanceof URIError)) {
+            throw error;
+        }
+
+        // The name is shortened, or its bytes are not UTF-8.
+        return name;
+    }
+    return parts[0].includes('/') || parts.some(isAmbiguous) ? name : parts.join('/');
+}
+
+/**
+ * @param {string} text
+ * @returns {boolean}
+ */
+const isAmbiguous = (text) => /%|^ | $| {2}|[^\S ]|\p{Default_Ignorable_Code_Point}/u.test(text)
+    || countHidden(text) > 0 || text !== text.normalize();
+
+/**
+ * @param {import('./stream-feeds.js').StreamName} name
+ * @returns {string}
+ */
+export const linkToStream = ({ service, provider, stream }) => `/streams?${new URLSearchParams({ service, provider, stream })}`;
 
 /**
  * @param {string} state

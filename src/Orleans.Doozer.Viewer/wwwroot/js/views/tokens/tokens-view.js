@@ -6,40 +6,35 @@ import { fill, h, set, setText } from '../../lib/dom.js';
 import { bytes, plural } from '../../lib/format.js';
 import { visible } from '../../lib/visible.js';
 import { PolledPage } from '../polled-page.js';
+import { redraw } from '../redraw.js';
 
 /**
  * @typedef {{ reads: string[], writes: string[], operates: boolean }} Permissions
- * @typedef {{ name: string, bytes: number, quota?: number, rate?: number, permissions?: Permissions }} Token
+ * @typedef {{ name: string, bytes: number, quota?: number, rate?: number, permissions?: Permissions, problem?: string }} Token
  */
 
-const NEARLY_FULL = 0.9;
-
 class TokenCard {
-    #drawnPermissions = '';
-
     name = h('h2', {});
-    warning = h('span', { class: 'lock-waiting' });
+    warning = h('p', { class: 'notice warning', 'data-testid': 'token-problem' });
     permissions = h('dl', { class: 'permissions', 'data-testid': 'token-permissions' });
     usage = h('p', { 'data-testid': 'token-usage' });
-    meter = h('meter', { class: 'quota', 'aria-label': 'Used part of the quota', high: NEARLY_FULL, optimum: 0 });
+    meter = h('meter', { class: 'quota', 'aria-label': 'Used part of the quota', optimum: 0 });
     rate = h('p', { class: 'lock-published' });
     element = h('article', { class: 'card lock', 'data-testid': 'token' },
-        h('div', { class: 'lock-head' }, this.name, this.warning), this.permissions, this.usage, this.meter, this.rate);
+        h('div', { class: 'lock-head' }, this.name), this.warning, this.permissions, this.usage, this.meter, this.rate);
 
     /** @param {Token} token */
-    draw({ name, bytes: used, quota, rate, permissions }) {
-        // Drawing the same patterns again would clear the user's selection.
-        const key = JSON.stringify([permissions]);
-        if (key !== this.#drawnPermissions) {
-            this.#drawnPermissions = key;
-            fill(this.permissions, ...describePermissions(permissions));
-        }
-        const share = shareOf(used, quota);
+    draw({ name, bytes: used, quota, rate, permissions, problem }) {
+        redraw(this.permissions, [permissions], () => describePermissions(permissions));
         fill(this.name, visible(name));
-        setText(this.warning, share >= NEARLY_FULL ? `${Math.floor(share * 100)}% of the quota` : '');
+        set(this.warning, 'hidden', problem === undefined);
+        setText(this.warning, problem === undefined ? '' : `This token ${problem}.`);
         setText(this.usage, quota === undefined ? `Uses ${bytes(used)}, without a quota.` : `Uses ${bytes(used)} of ${bytes(quota)}.`);
         set(this.meter, 'hidden', quota === undefined);
-        set(this.meter, 'value', share);
+        set(this.meter, 'value', shareOf(used, quota));
+
+        // A meter has the color of a warning above this value.
+        set(this.meter, 'high', problem === undefined ? 1 : 0);
         setText(this.rate, rate === undefined ? 'No rate limit.' : `At most ${plural(rate, 'change')} per second at each node.`);
     }
 }
