@@ -19,13 +19,14 @@ internal sealed record TokenQuota(long Bytes, long ProjectedBytes, long? Quota)
                 return null;
             }
 
-            string use = $"uses {ByteSize.Format(Bytes)} of its quota of {ByteSize.Format(quota)}";
+            string use = ByteSize.Format(Bytes);
             if (ProjectedBytes > Bytes)
             {
-                use += $", or {ByteSize.Format(ProjectedBytes)} with the room that its stream events reserve";
+                use += $" ({ByteSize.Format(ProjectedBytes)} with the room that its stream events reserve)";
             }
 
-            return $"{use}; delete some of its files, or raise the quota with 'doozer access limit'";
+            return $"uses {use} of its quota of {ByteSize.Format(quota)}; delete some of its files, or raise the quota with "
+                + "'doozer access limit'";
         }
     }
 }

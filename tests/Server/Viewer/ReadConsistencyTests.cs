@@ -354,7 +354,7 @@ public sealed class ReadConsistencyTests : IAsyncLifetime, IDisposable
             _store.Set($"/lock/{Marker}/0000000000000001", "");
             _store.Set(AccessEntry.PathOf(Marker), new AccessEntry("key", ["/app/**"], [], Operates: false).ToString());
             _store.Set(JobFiles.StateOf(Marker), """{"plan":{"cron":"0 2 * * *","zone":"UTC"}}""");
-            _store.Set($"/orleans-stream/shop/{Marker}/0/2", "batch/1 orders 1 0\nevents");
+            _store.Set($"/orleans-stream/shop/{Marker}/failed/0/2", "batch/1 orders 1 0\nevents");
             _store.Set(
                 "/orleans-stream/shop/events/blocked/0/1/3", $$"""{"failures":[{"cause":"Error","reason":"{{Marker}}"}]}""");
         }

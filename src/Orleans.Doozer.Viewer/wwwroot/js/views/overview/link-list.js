@@ -24,6 +24,7 @@ class Item {
         set(this.element, 'class', style);
         setText(this.before, visibleText(before));
         setText(this.link, visibleText(link?.text ?? ''));
+        set(this.link, 'hidden', link === undefined);
         set(this.link, 'href', link?.href);
         set(this.link, 'target', link?.reloads && '_self');
         setText(this.after, visibleText(text));
