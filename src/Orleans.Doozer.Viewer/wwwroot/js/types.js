@@ -47,7 +47,7 @@
  * @property {boolean} truncated
  *
  * @typedef {{ time?: number, author?: string }} Stamp when something was changed, and by whom
- * @typedef {Value & Stamp & { at: number, path: string, revision: number, ephemeral?: boolean, writable?: boolean }} FileAnswer
+ * @typedef {Value & Stamp & { at: number, path: string, revision: number, ephemeral?: boolean, expires?: number, tombstone?: boolean, writable?: boolean }} FileAnswer
  *
  * @typedef {{ revision: number, kind: 'set' | 'delete', beforeHistory?: boolean } & Stamp & Partial<Value>} Version
  * @typedef {{ at: number, path: string, oldest: number, more: boolean, versions: Version[], versioned?: boolean }} HistoryAnswer

@@ -4,7 +4,7 @@
 import { Command } from '../../lib/command.js';
 import { openDialog } from '../../lib/dialog.js';
 import { h } from '../../lib/dom.js';
-import { visible } from '../../lib/visible.js';
+import { visibleName } from '../../lib/visible.js';
 
 /**
  * @param {string} name The job's name.
@@ -15,7 +15,7 @@ export function confirmForce(name, send) {
     const force = h('button', { type: 'button', class: 'button danger', 'data-testid': 'confirm-force' }, 'Force cancel');
     const keep = h('button', { type: 'button', class: 'button', autofocus: true }, 'Keep waiting');
     const dialog = openDialog('Force the cancellation?',
-        h('p', {}, 'The run of ', h('strong', {}, visible(name)), ' has not stopped. Forcing lets the job run again.'),
+        h('p', {}, 'The run of ', h('strong', {}, visibleName(name)), ' has not stopped. Forcing lets the job run again.'),
         h('p', { class: 'notice danger' }, "The run's code may continue and overlap with the next run. Only its fenced writes "
             + 'are rejected. It is safer to restart its process.'),
         h('div', { class: 'editor-bar' }, force, keep), command.element);

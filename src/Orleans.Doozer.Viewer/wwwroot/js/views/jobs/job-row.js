@@ -4,7 +4,8 @@
 import { Command } from '../../lib/command.js';
 import { fill, h, set, setText } from '../../lib/dom.js';
 import { about, moment } from '../../lib/format.js';
-import { visibleText } from '../../lib/visible.js';
+import { visibleName, visibleText } from '../../lib/visible.js';
+import { redraw } from '../redraw.js';
 import { confirmForce } from './force-dialog.js';
 import { badgeOf, badgeOfJob } from './job-badges.js';
 import { describeDetails } from './job-details.js';
@@ -70,7 +71,7 @@ export class JobRow {
         }
         this.#drawn = key;
         const { label, tone } = badgeOfJob(job);
-        setText(this.name, visibleText(job.name));
+        redraw(this.name, [job.name], () => [visibleName(job.name)]);
         setText(this.badge, label);
         set(this.badge, 'data-tone', tone);
 

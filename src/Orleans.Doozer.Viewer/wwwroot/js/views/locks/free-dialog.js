@@ -6,7 +6,7 @@ import { Command } from '../../lib/command.js';
 import { openDialog } from '../../lib/dialog.js';
 import { h } from '../../lib/dom.js';
 import { duration, plural } from '../../lib/format.js';
-import { visible } from '../../lib/visible.js';
+import { visible, visibleName } from '../../lib/visible.js';
 
 /**
  * @param {import('../../main.js').App} app
@@ -20,7 +20,7 @@ export function confirmFree(app, lock, place) {
             + `its lease then expires within ${duration(place.lease.timeMs)}, which has the same effect.`;
     const command = new Command();
     const button = h('button', { type: 'button', class: 'button danger', 'data-testid': 'confirm-free' }, 'Release');
-    const dialog = openDialog('Release this lock?', h('p', {}, h('strong', {}, visible(lock.name)), ' is held by ', visible(owner), '.'),
+    const dialog = openDialog('Release this lock?', h('p', {}, h('strong', {}, visibleName(lock.name)), ' is held by ', visible(owner), '.'),
         h('p', { class: 'notice danger' }, describeEffect(lock), ' A paused holder detects it only when it resumes. '
             + 'Its writes that are fenced by the lock are rejected from now on; its other writes are not.'),
         h('p', {}, lease),

@@ -7,7 +7,8 @@ import { fill, h, set, setText } from '../../lib/dom.js';
 import { bytes, duration, integer, plural } from '../../lib/format.js';
 import { link } from '../../lib/paths.js';
 import { formatLabel } from '../../lib/value-format.js';
-import { visible, visibleText } from '../../lib/visible.js';
+import { visible, visibleName, visibleText } from '../../lib/visible.js';
+import { redraw } from '../redraw.js';
 
 /**
  * @typedef {import('../../types.js').LockInfo} LockInfo
@@ -38,7 +39,7 @@ export class LockCard {
     /** @param {LockInfo} lock @param {number} now by the node's clock */
     draw(lock, now) {
         set(this.name, 'href', link('tree', lock.path));
-        show(this.name, lock.name);
+        redraw(this.name, [lock.name], () => [visibleName(lock.name)]);
         setText(this.kind, lock.kind);
         setText(this.waiting, lock.waiting ? `${integer(lock.waiting)} waiting` : '');
         set(this.published, 'hidden', lock.published === undefined);

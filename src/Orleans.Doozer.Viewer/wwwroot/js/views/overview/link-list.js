@@ -3,7 +3,8 @@
 
 import { arrange } from '../../lib/arrange.js';
 import { h, set, setText } from '../../lib/dom.js';
-import { visibleText } from '../../lib/visible.js';
+import { visibleName, visibleText } from '../../lib/visible.js';
+import { redraw } from '../redraw.js';
 
 /**
  * @typedef {object} Line
@@ -23,7 +24,7 @@ class Item {
     draw({ text, before = '', link, style }) {
         set(this.element, 'class', style);
         setText(this.before, visibleText(before));
-        setText(this.link, visibleText(link?.text ?? ''));
+        redraw(this.link, [link?.text], () => [visibleName(link?.text ?? '')]);
         set(this.link, 'hidden', link === undefined);
         set(this.link, 'href', link?.href);
         set(this.link, 'target', link?.reloads && '_self');

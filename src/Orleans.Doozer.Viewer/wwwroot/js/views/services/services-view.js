@@ -9,7 +9,7 @@ import { about, moment, plural } from '../../lib/format.js';
 import { link } from '../../lib/paths.js';
 import { tableHead } from '../../lib/table.js';
 import { formatLabel } from '../../lib/value-format.js';
-import { visible, visibleText } from '../../lib/visible.js';
+import { visibleName, visibleText } from '../../lib/visible.js';
 import { AddressedFilter } from '../addressed-filter.js';
 import { PolledPage } from '../polled-page.js';
 import { findAddressProblem } from './service-address.js';
@@ -56,7 +56,7 @@ class ServiceCard {
      * @param {FoundFile[]} all
      */
     draw(files, all) {
-        fill(this.name, visible([...new Set(all.map(directoryOf))].map(nameOf).join(', ')));
+        fill(this.name, visibleName([...new Set(all.map(directoryOf))].map(nameOf).join(', ')));
         setText(this.count, plural(new Set(all.map(instanceOf)).size, 'instance'));
         arrange(this.addresses, this.#rows, files, (file) => file.path, () => new AddressRow(), (row, file) => row.draw(file));
     }
