@@ -77,8 +77,8 @@ internal sealed record FindReply(long At, string Glob, bool More, string? Next, 
 
 internal sealed record FileInfoReply(
     long At, string Path, long Revision, int Length, string Encoding, string? Content, bool? Truncated,
-    long? Time = null, string? Author = null, bool? Ephemeral = null, bool? Writable = null, long? Expires = null)
-    : ValueFields(Content, Truncated);
+    long? Time = null, string? Author = null, bool? Ephemeral = null, bool? Writable = null, long? Expires = null,
+    bool? Tombstone = null) : ValueFields(Content, Truncated);
 
 internal sealed record FileVersion(
     long Revision, string Kind, int? Length = null, string? Encoding = null, string? Content = null, bool? Truncated = null,
@@ -113,7 +113,7 @@ internal sealed record RestoreBody([property: JsonRequired] long Revision, SeenF
 
 internal sealed record LeaseResult(string Lease, int LeftMs);
 
-internal sealed record TokenRow(string Name, long Bytes, long? Quota, long? Rate, TokenPermissions? Permissions);
+internal sealed record TokenRow(string Name, long Bytes, long? Quota, long? Rate, TokenPermissions? Permissions, string? Problem);
 
 internal sealed record TokenPermissions(IReadOnlyList<string> Reads, IReadOnlyList<string> Writes, bool Operates);
 
@@ -159,6 +159,9 @@ internal sealed record JobInfo(string Name, string Path, long Revision, string S
     public long? Next { get; init; }
 
     public long? RetryAt { get; init; }
+
+    /// <summary>Gets the due time that identifies the run which a cancellation would take.</summary>
+    public long? Run { get; init; }
 
     public bool HasRetry { get; init; }
 
