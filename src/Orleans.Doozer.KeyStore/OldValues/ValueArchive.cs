@@ -21,11 +21,17 @@ public sealed class ValueArchive(Func<IValueFile> createFile, Action<Revision> o
 
     // Space is freed one file at a time, so this is also the part of the budget that can be wasted.
     private const int SegmentsPerBudget = 16;
-    private const int AppendBytes = 256 << 10;
+
+    // The buffer of a larger append would be garbage on the large object heap, which only a full collection frees.
+    private const int AppendBytes = 32 << 10;
+
+    // The hole that a larger value leaves is reused.
+    private const int MaxGatheredBytes = 16 << 10;
 
     private readonly List<ValueSegment> _segments = [];
     private ValueSegment? _open;
     private long _movedThrough;
+    private Revision _gatheredThrough;
 
     /// <summary>Gets the revision from which all states are in memory. Any thread may read it.</summary>
     public Revision MovedThrough => new(Volatile.Read(ref _movedThrough));
@@ -66,6 +72,24 @@ public sealed class ValueArchive(Func<IValueFile> createFile, Action<Revision> o
         _ = TryAppend(cells, bytes, last, budgetBytes);
     }
 
+    /// <summary>Copies the values that were written since the last call, so that they are adjacent on the heap.</summary>
+    /// <remarks>
+    /// A value is allocated between its cell and its history record, which both outlive it. The garbage collector does not
+    /// reuse holes as small as one value, so emptying that cell would free no memory.
+    /// </remarks>
+    public void Gather(History history)
+    {
+        ArgumentNullException.ThrowIfNull(history);
+        foreach (var record in history.RecordsFrom(_gatheredThrough.Next))
+        {
+            _gatheredThrough = record.Revision;
+            if (record.File.Cell is { Length: < MaxGatheredBytes } cell)
+            {
+                cell.Reallocate();
+            }
+        }
+    }
+
     /// <summary>Closes the files that no state from a revision on needs.</summary>
     public void Release(Revision oldestNeeded)
     {
@@ -92,6 +116,7 @@ public sealed class ValueArchive(Func<IValueFile> createFile, Action<Revision> o
     {
         _segments.ForEach(static segment => segment.Abandon());
         _open = null;
+        _gatheredThrough = default;
         Volatile.Write(ref _movedThrough, 0);
     }
 

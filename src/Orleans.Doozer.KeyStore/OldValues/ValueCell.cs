@@ -66,6 +66,15 @@ public sealed class ValueCell
         }
     }
 
+    /// <summary>Replaces the content's array with an equal one, which the heap places beside the previous copy.</summary>
+    internal void Reallocate()
+    {
+        if (_content is { } content)
+        {
+            _content = [.. content];
+        }
+    }
+
     internal void MoveTo(ValueSegment segment, int position)
     {
         _hash = Hash;

@@ -191,6 +191,7 @@ internal sealed partial class OldValueMover : IAsyncDisposable
             var historyBytes = Math.Min(_host.StateOptions.HistoryBytes, ValueArchive.MaxBudgetBytes / 2);
             var budget = Math.Min(2 * historyBytes, space.RoomBytes / RoomDivisor / stores);
             _archive.Move(history, progress.LogBytes - RecentLogBytes, budget);
+            _archive.Gather(history);
         }
     }
 

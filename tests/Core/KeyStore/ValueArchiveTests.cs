@@ -35,6 +35,7 @@ public sealed class ValueArchiveTests
                 machine.ReleaseOldStates();
                 archive.Release(machine.OldestState);
                 archive.Move(machine.History, machine.LogBytes - random.Next(3000), random.Next(5_000, 100_000));
+                archive.Gather(machine.History);
                 if (random.Next(30) == 0)
                 {
                     archive.MoveBack();
