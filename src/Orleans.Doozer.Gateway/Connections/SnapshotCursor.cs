@@ -31,7 +31,8 @@ internal sealed class SnapshotCursor
             if (_chunks is null || !message.HasRev || message.Rev != _revision.Value
                 || _pattern != glob.Pattern || _withVersions != message.Versions || message.Offset < _next - 1)
             {
-                var view = await request.ReadAsync(glob.Scope);
+                // The encoder reads old values one at a time, on a thread of its own.
+                var view = await request.ReadAsync(glob.Scope, needsValues: false);
                 await CloseAsync();
                 _chunks = request.Session.Node.EncodeBackup(view, glob, message.Versions).GetAsyncEnumerator(cancellationToken);
                 (_pattern, _revision, _withVersions, _next) = (glob.Pattern, view.Revision, message.Versions, 0);

@@ -38,7 +38,8 @@ internal static class ParentVerbs
             return (status, new());
         }
 
-        var view = await session.Node.ReadWithinAsync(request.Path, DoozerRead.At(status.Revision), session.Aborted);
+        var view = await session.Node.ReadWithinAsync(
+            request.Path, DoozerRead.At(status.Revision), needsValues: false, session.Aborted);
         await Task.Yield();
         var tree = new PermittedTree(session.Principal, view);
         if (isStat)

@@ -42,7 +42,7 @@ internal static class ReadVerbs
             return request.Session.Principal.MayReadBelow(path) ? await ParentVerbs.StatAsync(request, path) : refusal;
         }
 
-        var stat = (await request.ReadAsync(path)).Stat(path);
+        var stat = (await request.ReadAsync(path, needsValues: false)).Stat(path);
         return new Response { Len = stat.Length, Rev = stat.Revision.Value }.With(stat);
     }
 
@@ -59,7 +59,7 @@ internal static class ReadVerbs
             return request.Session.Principal.MayReadBelow(path) ? await ParentVerbs.GetDirAsync(request, path) : refusal;
         }
 
-        var view = await request.ReadAsync(path);
+        var view = await request.ReadAsync(path, needsValues: false);
         var revision = view.Stat(path).Revision;
         if (revision == Revision.Missing)
         {

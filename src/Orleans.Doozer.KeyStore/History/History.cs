@@ -178,6 +178,8 @@ public sealed class History
             Path = SharePath(record),
             LogBytes = LogBytes,
             IsContinued = isContinued,
+            KeepsValue = record.File.IsPersistent && record.Previous.IsPersistent
+                && record.File.Value.Span.SequenceEqual(record.Previous.Value.Span),
             ChecksumBits = (ushort)view.FileChecksum,
             Whole = keepsState ? view : null,
             Trail = view.Versions.Trail,

@@ -83,12 +83,7 @@ public sealed record TransactionSplits(bool IsComplete, Revision? BeforeTransact
             return false;
         }
 
-        if (change.File.IsPersistent && change.Previous.IsPersistent)
-        {
-            return !change.File.Value.Span.SequenceEqual(change.Previous.Value.Span);
-        }
-
-        return change.File.IsPersistent || change.Previous.IsPersistent;
+        return !change.KeepsValue && (change.File.IsPersistent || change.Previous.IsPersistent);
     }
 
     // Commands such as 'doozer encrypt' write the states of unrelated grains together, but no grain writes another's state.

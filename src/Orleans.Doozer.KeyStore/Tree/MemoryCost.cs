@@ -46,6 +46,9 @@ public static class MemoryCost
     /// <summary>Returns the approximate memory of some files whose paths and values have the given size.</summary>
     public static long OfFiles(long files, long sizeBytes) => (files * FileBytes) + sizeBytes;
 
+    /// <summary>Returns the most memory that the cells of such files can take in addition.</summary>
+    public static long OfCells(long files, long sizeBytes) => Math.Min(files, sizeBytes / ValueCell.MinValueBytes) * CellBytes;
+
     /// <summary>Returns the memory of a file, or 0 for a missing one.</summary>
     internal static long OfFile(string path, StoredFile file) => file.Exists ? OfFile(path, file.Length, file.Lease) : 0;
 

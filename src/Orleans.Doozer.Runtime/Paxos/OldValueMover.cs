@@ -71,10 +71,10 @@ internal sealed partial class OldValueMover : IAsyncDisposable
         }
     }
 
-    /// <summary>Keeps all files open until the result is disposed or collected, for a reader that outlasts the history.</summary>
-    public IDisposable Retain()
+    /// <summary>Keeps all files open for a reader that outlasts the history, until the result is disposed or abandoned.</summary>
+    public Retention Retain()
     {
-        var retention = new Retention();
+        var retention = new Retention(_services.Time);
         lock (_retentions)
         {
             RemoveEndedRetentions();
@@ -205,7 +205,7 @@ internal sealed partial class OldValueMover : IAsyncDisposable
     }
 
     private void RemoveEndedRetentions() =>
-        _retentions.RemoveAll(static reference => !reference.TryGetTarget(out var retention) || retention.IsDisposed);
+        _retentions.RemoveAll(static reference => !reference.TryGetTarget(out var retention) || retention.HasEnded);
 
     /// <summary>Keeps further values in memory for a while. Returns false if that was already the case.</summary>
     private bool StartPause()
@@ -256,11 +256,4 @@ internal sealed partial class OldValueMover : IAsyncDisposable
     private static partial void LogHistoryLost(ILogger logger, string store, Revision revision);
 
     private sealed record Progress(History? History, long LogBytes, Revision OldestState);
-
-    private sealed class Retention : IDisposable
-    {
-        public bool IsDisposed { get; private set; }
-
-        public void Dispose() => IsDisposed = true;
-    }
 }

@@ -54,7 +54,7 @@ internal sealed class OldValueReader
         }
 
         await LoadAsync(NeededCells.OfState(history, view.Revision, movedThrough, scope), long.MaxValue).ConfigureAwait(false);
-        _lastState = state;
+        _lastState = state with { Timestamp = _services.Time.GetTimestamp() };
     }
 
     /// <summary>Loads the values of the changes to selected paths in a range of revisions, up to about a size.</summary>
@@ -84,20 +84,24 @@ internal sealed class OldValueReader
 
     private bool TryFill(IEnumerable<ValueCell> cells, long maxBytes)
     {
-        var now = _services.Time.GetTimestamp();
+        var needed = new List<ValueCell>();
         var bytes = 0L;
+        var isReadable = true;
         foreach (var cell in cells.TakeWhile(_ => bytes < maxBytes))
         {
             bytes += cell.Length;
+            needed.Add(cell);
             if (!cell.TryFill())
             {
-                return false;
+                isReadable = false;
+                break;
             }
-
-            _filled[cell] = now;
         }
 
-        return true;
+        // The time counts from the end of the load, because a slow one would otherwise expire before its request continues.
+        var now = _services.Time.GetTimestamp();
+        needed.ForEach(cell => _filled[cell] = now);
+        return isReadable;
     }
 
     private void EmptyUnusedCells()

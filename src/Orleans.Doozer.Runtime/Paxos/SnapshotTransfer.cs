@@ -222,7 +222,8 @@ internal sealed class SnapshotTransfer(ReplicaHost host, ReplicaRunner runner, R
 
         // The partial state of a rebuilding replica serves no request, and is not part of the memory budget.
         var isRebuilding = host.Repair.IsRebuilding;
-        var lacksMemory = bytes + MemoryCost.OfFiles(files, fileBytes) > services.Memory.FreeBytes;
+        var stateBytes = MemoryCost.OfFiles(files, fileBytes) + MemoryCost.OfCells(files, fileBytes);
+        var lacksMemory = bytes + stateBytes > services.Memory.FreeBytes;
         if (isRebuilding || (host.Machine is not null && lacksMemory))
         {
             await UnloadAsync(slot);

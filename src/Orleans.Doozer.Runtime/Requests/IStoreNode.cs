@@ -57,6 +57,11 @@ public interface IStoreNode
     /// <exception cref="DoozerUnavailableException">No majority answered in time.</exception>
     Task<StoreView> ReadWithinAsync(string scope, DoozerRead read, CancellationToken cancellationToken);
 
+    /// <summary>Reads likewise. A caller that needs only names and metadata does not wait for old values to be loaded.</summary>
+    internal Task<StoreView> ReadWithinAsync(
+        string scope, DoozerRead read, bool needsValues, CancellationToken cancellationToken) =>
+        ReadWithinAsync(scope, read, cancellationToken);
+
     /// <summary>Creates the id for a write that originates on this node.</summary>
     RequestId NewRequestId();
 

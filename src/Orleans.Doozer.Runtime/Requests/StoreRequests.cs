@@ -49,13 +49,17 @@ internal sealed class StoreRequests(ReplicaHost host, StoreWatches watches, Repl
     public Task<StoreView> ReadAsync(DoozerRead read, CancellationToken cancellationToken) =>
         ReadWithinAsync(DoozerPath.Root, read, cancellationToken);
 
-    public async Task<StoreView> ReadWithinAsync(string scope, DoozerRead read, CancellationToken cancellationToken)
+    public Task<StoreView> ReadWithinAsync(string scope, DoozerRead read, CancellationToken cancellationToken) =>
+        ReadWithinAsync(scope, read, needsValues: true, cancellationToken);
+
+    public async Task<StoreView> ReadWithinAsync(
+        string scope, DoozerRead read, bool needsValues, CancellationToken cancellationToken)
     {
         var started = services.Time.GetTimestamp();
         var outcome = DoozerErrorCode.None;
         try
         {
-            return await ReadCoreAsync(scope, read, cancellationToken).ConfigureAwait(false);
+            return await ReadCoreAsync(scope, read, needsValues, cancellationToken).ConfigureAwait(false);
         }
         catch (DoozerException exception)
         {
@@ -148,12 +152,13 @@ internal sealed class StoreRequests(ReplicaHost host, StoreWatches watches, Repl
         var mover = host.OldValueMover;
         return EncodeAsync(mover.Retain(), CancellationToken.None);
 
-        async IAsyncEnumerable<byte[]> EncodeAsync(IDisposable retention, [EnumeratorCancellation] CancellationToken stop)
+        async IAsyncEnumerable<byte[]> EncodeAsync(Retention retention, [EnumeratorCancellation] CancellationToken stop)
         {
             using var retained = retention;
             using var chunks = await mover.RunAsync(Start, stop).ConfigureAwait(false);
             while (await mover.RunAsync(chunks.MoveNext, stop).ConfigureAwait(false))
             {
+                retention.Renew();
                 yield return chunks.Current;
             }
         }
@@ -184,7 +189,8 @@ internal sealed class StoreRequests(ReplicaHost host, StoreWatches watches, Repl
     private TokenLimiter CreateLimiter(string token) =>
         new(token, this, services.Memory, services.Metrics, services.Time, services.Options.RequestTimeout);
 
-    private async Task<StoreView> ReadCoreAsync(string scope, DoozerRead read, CancellationToken cancellationToken)
+    private async Task<StoreView> ReadCoreAsync(
+        string scope, DoozerRead read, bool needsValues, CancellationToken cancellationToken)
     {
         await host.WaitUntilLoadedAsync(cancellationToken).ConfigureAwait(false);
         switch (read.Consistency)
@@ -195,7 +201,7 @@ internal sealed class StoreRequests(ReplicaHost host, StoreWatches watches, Repl
                 await WaitToReadAsync(read.Revision, cancellationToken);
                 return Current;
             case ReadConsistency.At:
-                return await ReadAtAsync(scope, read.Revision, cancellationToken);
+                return await ReadAtAsync(scope, read.Revision, needsValues, cancellationToken);
             default:
                 _ = Machine;
                 await host.Reads.WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -203,7 +209,8 @@ internal sealed class StoreRequests(ReplicaHost host, StoreWatches watches, Repl
         }
     }
 
-    private async Task<StoreView> ReadAtAsync(string scope, Revision revision, CancellationToken cancellationToken)
+    private async Task<StoreView> ReadAtAsync(
+        string scope, Revision revision, bool needsValues, CancellationToken cancellationToken)
     {
         // As in the original Doozer, a revision below 1 is treated as 1.
         var at = revision < new Revision(1) ? new Revision(1) : revision;
@@ -214,7 +221,7 @@ internal sealed class StoreRequests(ReplicaHost host, StoreWatches watches, Repl
                 $"cannot read {scope} at revision {at}, because old values were purged; use revision {purged} or a later one");
         }
 
-        if (await FindViewAsync(at, [scope]) is { } view)
+        if (await FindViewAsync(at, needsValues ? [scope] : []) is { } view)
         {
             return view;
         }

@@ -136,7 +136,13 @@ public sealed class ValueArchiveTests
         var path = $"/d{random.Next(3)}/f{random.Next(6)}";
         int[] lengths = [5, ValueCell.MinValueBytes - 1, ValueCell.MinValueBytes, 900, 1500];
         var value = new string((char)('a' + random.Next(26)), lengths[random.Next(lengths.Length)]);
-        return random.Next(5) == 0 ? Delete(path) : Set(path, value);
+        var command = random.Next(5) == 0 ? Delete(path) : Set(path, value);
+        if (random.Next(4) > 0)
+        {
+            return command;
+        }
+
+        return new(null, new([], [.. command.Transaction.Then, .. Set("/d0/other", value).Transaction.Then], []));
     }
 
     private static void AssertSamePast(
@@ -159,6 +165,9 @@ public sealed class ValueArchiveTests
         var reads = files.Sum(file => file.Reads);
         var glob = Glob.Parse("/d1/*");
         Assert.Equal(expected.Walk(glob).Select(Commands.Show), actual.Walk(glob).Select(Commands.Show));
+        Assert.Equal(
+            TransactionSplits.Find(plain.History, ["/d1"], revision), TransactionSplits.Find(machine.History, ["/d1"], revision));
+        Assert.Empty(DeletedSecrets.Find(machine.History, machine.Current, ["/d1"], revision));
         Assert.Equal(plain.Events(revision.Value).Take(3), machine.History.Read(revision, 3).Events.Select(Commands.Show));
         Assert.Equal(reads, files.Sum(file => file.Reads));
         needed.ForEach(cell => cell.Empty());

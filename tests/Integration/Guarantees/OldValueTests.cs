@@ -87,6 +87,7 @@ public sealed class OldValueTests : IAsyncLifetime
             Host.RequiredMachine, _revisions[0], history.Head, 1, _ => true, TimeProvider.System, default,
             new(Host.OldValueMover, services));
 
+        Assert.Equal(Files, (await Client.StatAsync("/old", DoozerRead.At(_revisions[Files]))).Length);
         Assert.False(waiting.IsCompleted);
         Assert.Equal(DoozerErrorCode.Unavailable, range.StatusOf(Host.RequiredMachine, _revisions[0]).Error);
         Assert.Equal(_revisions[0], range.Next);
@@ -100,25 +101,17 @@ public sealed class OldValueTests : IAsyncLifetime
     [InlineData(false)]
     public async Task Read_FileIsDamaged_IsTooLateAndSnapshotsContinue(bool isWatch)
     {
-        foreach (var descriptor in OpenFiles().Keys)
-        {
-            await using var file = new FileStream(descriptor, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
-            var start = new byte[100];
-            await file.ReadExactlyAsync(start);
-            Assert.DoesNotContain(Marker, Encoding.Latin1.GetString(start));
-            file.Position = 0;
-            await file.WriteAsync(new byte[start.Length]);
-        }
+        Assert.DoesNotContain(Marker, await Host.OldValueMover.RunAsync(DamageFirstRecords, CancellationToken.None));
 
         await Assert.ThrowsAsync<DoozerTooLateException>(() => isWatch
             ? Client.WatchAsync("/old/*", _revisions[0]).FirstAsync().AsTask()
             : Client.GetAsync(PathOf(0), DoozerRead.At(_revisions[0])));
 
         Assert.True(_cluster.Node(0).Store.Status.OldestRevision > _revisions[Files]);
-        await Client.PurgeAsync("/old");
-        await Wait.UntilAsync(() => Host.RequiredMachine.BaseSlot.Value >= Writes, "a snapshot is saved");
+        await WriteAsync(Files);
+        await Wait.UntilAsync(() => Host.RequiredMachine.BaseSlot.Value >= Writes, "a snapshot of the newest state is saved");
         await _cluster.RestartNodeAsync(0);
-        Assert.Equal(ValueOf(Writes - Files), (await Client.GetAsync(PathOf(0)))!.Text);
+        Assert.Equal(ValueOf(Writes), (await Client.GetAsync(PathOf(0)))!.Text);
     }
 
     private static string PathOf(int write) => $"/old/{write % Files}";
@@ -132,6 +125,16 @@ public sealed class OldValueTests : IAsyncLifetime
             _revisions.Add(await Client.SetAsync(PathOf(_revisions.Count), ValueOf(_revisions.Count), Revision.Clobber));
         }
     }
+
+    /// <summary>Overwrites the start of each file, and returns what was there.</summary>
+    private string DamageFirstRecords() => string.Concat(OpenFiles().Keys.Select(descriptor =>
+    {
+        using var file = File.OpenHandle(descriptor, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
+        var start = new byte[100];
+        Assert.Equal(start.Length, RandomAccess.Read(file, start, fileOffset: 0));
+        RandomAccess.Write(file, new byte[start.Length], fileOffset: 0);
+        return Encoding.Latin1.GetString(start);
+    }));
 
     /// <summary>Returns the node's scratch files, which have no names, by the paths of their descriptors.</summary>
     private Dictionary<string, string> OpenFiles()
