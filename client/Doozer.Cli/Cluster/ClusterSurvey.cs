@@ -64,8 +64,8 @@ internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout, TimeProvide
         return mostRecent is null ? null : await mostRecent.CountLocksAsync(mostRecent.Report!.Revision, cancellationToken);
     }
 
-    /// <summary>Reads the store's streams, jobs and access tokens on the most up-to-date node.</summary>
-    internal async Task<StoreInspection> InspectAsync(string store, CancellationToken cancellationToken)
+    /// <summary>Reads the store's streams, jobs and access tokens on its leader, or else on the most up-to-date node.</summary>
+    internal async Task<StoreInspection> InspectAsync(string store, ClusterState state, CancellationToken cancellationToken)
     {
         var inspection = new StoreInspection(store, time.GetUtcNow());
         if (uri.Identity is { IsToken: true })
@@ -73,9 +73,11 @@ internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout, TimeProvide
             inspection.Skip("only the files that the access token may read were examined");
         }
 
-        if (FindMostRecent() is { } mostRecent)
+        // In an idle store, a partitioned node is as recent as any other, but it cannot report the tokens' usage.
+        NodeProbe? node = FindReadable().FirstOrDefault(probe => probe.Report!.Node == state.Leader) ?? FindMostRecent();
+        if (node is not null)
         {
-            await inspection.ReadAsync(mostRecent, cancellationToken);
+            await inspection.ReadAsync(node, state.IsHealthy, cancellationToken);
         }
         else
         {
@@ -86,11 +88,11 @@ internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout, TimeProvide
     }
 
     /// <summary>Inspects another store that the nodes serve, like <see cref="InspectAsync"/>.</summary>
-    internal async Task<StoreInspection> InspectOtherAsync(string store, CancellationToken cancellationToken)
+    internal async Task<StoreInspection> InspectOtherAsync(string store, ClusterState state, CancellationToken cancellationToken)
     {
         using var other = new ClusterSurvey(uri with { Store = store }, timeout, time);
         await other.QueryNewAsync(GetAddressesByStore()[store], cancellationToken);
-        return await other.InspectAsync(store, cancellationToken);
+        return await other.InspectAsync(store, state, cancellationToken);
     }
 
     /// <summary>Queries the nodes that have responded again, and rereads the membership files.</summary>
@@ -132,9 +134,10 @@ internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout, TimeProvide
         return reference;
     }
 
-    private NodeProbe? FindMostRecent() => probes.Values
-        .Where(probe => AnswerOf(probe).Report is { Joined: true, Revision: > 0 })
-        .MaxBy(probe => probe.Report!.AppliedSlot);
+    private IEnumerable<NodeProbe> FindReadable() =>
+        probes.Values.Where(probe => AnswerOf(probe).Report is { Joined: true, Revision: > 0 });
+
+    private NodeProbe? FindMostRecent() => FindReadable().MaxBy(probe => probe.Report!.AppliedSlot);
 
     private List<NodeAnswer> Answers() => [.. probes.Values.Select(AnswerOf)];
 

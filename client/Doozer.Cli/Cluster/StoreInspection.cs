@@ -31,7 +31,7 @@ internal sealed class StoreInspection(string store, DateTimeOffset now)
     internal void Skip(string reason) => expectedGaps.Add(reason);
 
     /// <summary>Reads each part from a node that has just responded. A part that fails does not affect the others.</summary>
-    internal async Task ReadAsync(NodeProbe node, CancellationToken cancellationToken)
+    internal async Task ReadAsync(NodeProbe node, bool hasQuorum, CancellationToken cancellationToken)
     {
         long revision = node.Report!.Revision;
         DoozerRead read = Session.At(revision);
@@ -40,6 +40,13 @@ internal sealed class StoreInspection(string store, DateTimeOffset now)
             Providers = await StreamBacklog.ReadAsync(node.Client, store, revision, now, cancellationToken);
             Providers.ForEach(provider => provider.AddTo(Warnings));
         });
+        if (!hasQuorum)
+        {
+            // The request for the usage would wait until its timeout, and in an old state healthy jobs seem late.
+            Skip("without a quorum, the streams may be outdated, and the jobs and access tokens were not examined");
+            return;
+        }
+
         await TryAsync(
             "jobs", () => Warnings.AddJobsAsync(node.Client.WalkAsync(StoreWarnings.JobGlob, read, cancellationToken)));
         await TryAsync("access tokens", () => ReadTokensAsync(node, read, cancellationToken));
@@ -49,7 +56,7 @@ internal sealed class StoreInspection(string store, DateTimeOffset now)
 
     private async Task ReadTokensAsync(NodeProbe node, DoozerRead read, CancellationToken cancellationToken)
     {
-        // The usage needs a quorum, for which a store without limits need not wait.
+        // The usage takes a linearizable read, for which a store without limits need not wait.
         if (!await node.Client.WalkAsync(TokenLimits.PathOf("*"), read, cancellationToken).AnyAsync(cancellationToken))
         {
             return;

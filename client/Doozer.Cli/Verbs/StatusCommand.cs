@@ -169,12 +169,12 @@ internal sealed class StatusCommand : Verb
     private static async Task<List<StoreInspection>> InspectAsync(
         VerbContext context, ClusterSurvey survey, StoreStates stores, CancellationToken cancellationToken)
     {
-        List<StoreInspection> inspections = [await survey.InspectAsync(stores.All[0].Name, cancellationToken)];
+        List<StoreInspection> inspections = [await survey.InspectAsync(stores.All[0].Name, stores.Selected, cancellationToken)];
         foreach (StoreState store in stores.All.Skip(1))
         {
             if (store.State is not null)
             {
-                inspections.Add(await survey.InspectOtherAsync(store.Name, cancellationToken));
+                inspections.Add(await survey.InspectOtherAsync(store.Name, store.State, cancellationToken));
                 continue;
             }
 

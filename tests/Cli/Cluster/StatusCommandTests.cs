@@ -44,6 +44,40 @@ public sealed class StatusCommandTests
     }
 
     [Fact]
+    public async Task Status_NoQuorumWithAQuotaAndAJob_WaitsForNoUsageAndReportsTheGap()
+    {
+        await using MemberStore store = Three(out string[] addresses);
+        store.Put(Orleans.Doozer.TokenLimits.PathOf("shop"), "quota=1");
+        store.Put("/job/report/state", """{"plan":{"cron":"0 2 * * *","zone":"UTC"},"next":"2020-01-01T02:00:00Z"}""");
+        store.Put("/ctl/node/NODE2/addr", ScriptedPeer.DeadAddress());
+        store.Put("/ctl/node/NODE3/addr", ScriptedPeer.DeadAddress());
+        store.Report = report => report.Leader = "";
+
+        CommandResult result = await CommandRun.OfAsync("-a", $"doozer:?ca={addresses[0]}", "status", "--json");
+
+        // The mock rejects a request for the usage, which the command would report.
+        Assert.Equal((2, ""), (result.ExitCode, result.Error));
+        JsonNode json = JsonNode.Parse(result.Output)!;
+        Assert.Empty(json["warnings"]!.AsArray());
+        Assert.Single(json["unexamined"]!.AsArray());
+    }
+
+    [Fact]
+    public async Task Status_FirstAddressIsPartitionedFromItsPeers_ReadsTheUsageFromTheLeader()
+    {
+        await using MemberStore store = Three(out string[] addresses);
+        store.Put(Orleans.Doozer.TokenLimits.PathOf("shop"), "quota=1");
+        var usage = new UsageAnswer { Tokens = { new TokenState { Name = "shop", Bytes = 2, Quota = 1 } } };
+        store.Before = (node, request) =>
+            request.Verb == DoozerVerb.Usage && node == "NODE1" ? new Response { Value = usage.ToByteString() } : null;
+
+        CommandResult result = await CommandRun.OfAsync("-a", $"doozer:?ca={addresses[2]}", "status");
+
+        Assert.Equal((0, ""), (result.ExitCode, result.Error));
+        Assert.Contains("\ntoken shop ", result.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Status_WithAClusterId_SucceedsOnlyForThatCluster()
     {
         await using MemberStore store = Three(out string[] addresses);
