@@ -4,7 +4,8 @@ namespace Orleans.Doozer.Viewer.Api;
 
 /// <summary>
 /// The deletions that end a directory's history. The store does not record which transactions belong to one command, so they are
-/// those of one author without a long pause or a write between them.
+/// those of one author without a long pause or a write between them. Ephemeral files do not count: a restore omits them, and
+/// <c>doozer rm --recursive</c> leaves those with a lease, which can change or expire at any later time.
 /// </summary>
 /// <param name="Before">The revision before the first of them.</param>
 /// <param name="IsShort">Whether more of them may have left the history.</param>
@@ -21,31 +22,44 @@ internal sealed record LastDeletion(Revision Before, bool IsShort)
     {
         var files = DirectoryComparison.FilesBelow(path).Pattern;
         DoozerEvent? first = null;
+        var before = at.Next;
         bool isWholePage;
         bool hasMore;
         do
         {
-            (var page, hasMore) = await ChangeLog.ReadAsync(
-                serving.Store, files, first?.Revision ?? at.Next, PageChanges, cancellationToken);
-            var count = 0;
-            while (count < page.Count && IsPartOfDeletion(page[count], first))
+            (var page, hasMore) = await ChangeLog.ReadAsync(serving.Store, files, before, PageChanges, cancellationToken);
+            isWholePage = true;
+            foreach (var change in page)
             {
-                first = page[count];
-                count++;
-            }
+                before = change.Revision;
+                if (!AffectsPersistentFile(change))
+                {
+                    continue;
+                }
 
-            isWholePage = count == page.Count;
+                if (!IsPartOfDeletion(change, first))
+                {
+                    isWholePage = false;
+                    break;
+                }
+
+                first = change;
+            }
         }
         while (isWholePage && hasMore);
 
         if (first is null)
         {
-            throw ViewerException.NotFound($"the last known change below {path} is not a deletion; compare with a revision");
+            throw ViewerException.NotFound(
+                $"the last known change below {path} is not the deletion of a persistent file; compare with a revision");
         }
 
         var isShort = isWholePage && await IsNearStartOfHistoryAsync(serving, path, first, cancellationToken);
         return new(new(first.Revision.Value - 1), isShort);
     }
+
+    private static bool AffectsPersistentFile(DoozerEvent change) =>
+        change is { Previous.Lease: 0 } or { Kind: DoozerEventKind.Set, Lease: 0 };
 
     private static bool IsPartOfDeletion(DoozerEvent change, DoozerEvent? next)
     {

@@ -39,6 +39,26 @@ public sealed class LastDeletionTests(OneNode one)
     }
 
     [Fact]
+    public async Task Compare_EphemeralFileChangesDuringTheDeletionAndOutlastsIt_IncludesAllOfIt()
+    {
+        await using var site = await Site.StartWithSecretsAsync(one.Node);
+        await site.SignInAsync(Site.WriteSecret);
+        await SetAllAsync(site, 2);
+        await site.DeleteAsync($"{_path}/0");
+        using var created = await site.SendAsync(
+            HttpMethod.Put, $"/api/file?path={_path}/alive", new { revision = 0, encoding = "text", value = "up", ttl = 3600 });
+        created.EnsureSuccessStatusCode();
+        await site.DeleteAsync($"{_path}/1");
+
+        // Like an expiry, this deletion has another author than the others.
+        var revision = (await site.GetJsonAsync($"/api/file?path={_path}/alive")).GetProperty("revision");
+        using var deleted = await site.SendAsync(HttpMethod.Delete, $"/api/file?path={_path}/alive&revision={revision}");
+        deleted.EnsureSuccessStatusCode();
+
+        Assert.Equal(2, (await CompareAsync(site)).GetProperty("count").GetInt32());
+    }
+
+    [Fact]
     public async Task Compare_DeletionFollowsAPauseOrOutgrowsTheHistory_StartsThereAndReportsMissingFiles()
     {
         const int History = 100;
