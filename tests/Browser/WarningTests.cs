@@ -152,8 +152,10 @@ public sealed class WarningTests(Browser browser, WarningTests.TwoStores silo) :
         await user.SwitchToAsync("Tokens");
         await user.Expect("first-soon").ToHaveCountAsync(0);
         await user.Page.NavigateAsync("/");
+
+        // On a busy machine, the page can miss its heartbeats for a while, and then lists no warnings.
         await user.Page.UntilAsync(
-            "() => document.querySelector('[data-testid=first-soon]')?.textContent.match(/^(?!.*Loading)./)");
+            "() => document.querySelector('[data-testid=first-soon]')?.textContent.match(/^(?!.*(Loading|[Uu]nknown))./)");
         return await user.Page.GetByTestId("first-soon").Locator("li:has(a[href])").AllTextContentsAsync();
     }
 
