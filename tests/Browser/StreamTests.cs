@@ -113,6 +113,22 @@ public sealed class StreamTests(Browser browser, SharedWritableNode node)
     }
 
     [SkippableFact]
+    public async Task DiscardAll_NodeExaminesOnlyAPart_ReportsThatBatchesMayRemain()
+    {
+        await using var site = await node.VisitAsync(browser);
+        await site.AddBatchAsync("partial", 1, "partial 1");
+        var page = await site.OpenAsAsync(await site.AddBatchAsync("partial", 2, "partial 1"));
+        await page.RouteAsync(
+            new Regex("command=discard"),
+            route => route.FulfillAsync(new() { Json = new { done = 1, kept = 0, remaining = 0, unexamined = 5 } }));
+        await page.Button("Discard all, including healthy").ClickAsync();
+
+        await page.Button("Discard 2 batches").ClickAsync();
+
+        await Expect(page.GetByTestId("repair-result")).ToContainTextAsync("1 batch may remain");
+    }
+
+    [SkippableFact]
     public async Task List_KeysDifferInWhatCannotBeSeen_ShowsDifferentNamesThatItsSearchFinds()
     {
         string[] keys =

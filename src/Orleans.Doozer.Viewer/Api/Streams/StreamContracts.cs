@@ -118,4 +118,4 @@ internal sealed record BatchReply(long At, string Id, string Path, string Stream
 /// <summary>An event. Its JSON is sent as text, because a browser would round its 64-bit numbers.</summary>
 internal sealed record StreamEventInfo(string? Type, string Json, bool Truncated);
 
-internal sealed record RepairResult(long At, int Done, int Gone, int Remaining, int Kept = 0);
+internal sealed record RepairResult(long At, int Done, int Gone, int Remaining, int Kept = 0, int Unexamined = 0);

@@ -139,7 +139,8 @@ internal sealed class StreamRepairRoutes(ViewerNode node, TimeProvider time)
         var view = await serving.Store.ReadAsync(DoozerRead.Linearizable, context.RequestAborted);
         var scanner = new StreamScanner(view, time.GetUtcNow());
         var providers = await scanner.ReadTotalsAsync(selector, token: null, context.RequestAborted);
-        var streams = (await scanner.ScanAsync(providers, context.RequestAborted)).Streams;
+        var scan = await scanner.ScanAsync(providers, context.RequestAborted);
+        var streams = scan.Streams;
         var seen = at ?? view.Revision.Value;
         var chosen = choose(StreamParameters.Expand(selector, streams), streams);
         var batches = chosen.FindAll(selected => selected.Batch.Revision.Value <= seen);
@@ -149,7 +150,8 @@ internal sealed class StreamRepairRoutes(ViewerNode node, TimeProvider time)
             selected => selected.Batch.Revision.Value > seen && StreamFiles.FindPublication(selected.Batch.Path)?.Value <= seen);
         var taken = batches[..Math.Min(batches.Count, MaxBatches)];
         var repair = await ApplyAsync(context, serving, view, taken, isRetry);
-        var result = new RepairResult(seen, repair.Done.Count, repair.Gone.Count, batches.Count - taken.Count, kept);
+        var result = new RepairResult(
+            seen, repair.Done.Count, repair.Gone.Count, batches.Count - taken.Count, kept, scan.Unexamined);
         return TypedResults.Json(result, ViewerJson.Shapes.RepairResult);
     }
 }

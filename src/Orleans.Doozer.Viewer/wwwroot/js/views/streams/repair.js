@@ -104,11 +104,11 @@ export class Repairs {
         const { command, route, parameters } = request;
         try {
             for (;;) {
-                /** @type {{ done: number, kept: number, remaining: number }} */
-                const { done, kept, remaining } = await this.http.change('POST', route, { ...parameters, command });
+                /** @type {{ done: number, kept: number, remaining: number, unexamined: number }} */
+                const { done, kept, remaining, unexamined } = await this.http.change('POST', route, { ...parameters, command });
                 progress.done += done;
                 if (remaining === 0) {
-                    return describeResult(request, progress.done, kept);
+                    return describeResult(request, progress.done, kept, unexamined);
                 }
             }
         } catch (error) {
@@ -127,9 +127,10 @@ export class Repairs {
  * @param {Request} request
  * @param {number} done
  * @param {number} kept The number of batches that the node has spared, because they changed after the list was read.
+ * @param {number} unexamined The number of batches beyond the node's limit for a scan.
  * @returns {string}
  */
-function describeResult({ command, count, parameters }, done, kept) {
+function describeResult({ command, count, parameters }, done, kept, unexamined) {
     const sentences = [`${TEXTS[command].done} ${countBatches(done)}.`];
     if (kept > 0) {
         sentences.push(`Kept ${countBatches(kept)} that had failed or been retried meanwhile.`);
@@ -137,7 +138,10 @@ function describeResult({ command, count, parameters }, done, kept) {
 
     // A batch that has failed meanwhile was counted only by a request that includes the queued ones.
     const gone = count - done - (parameters.batches === 'all' ? kept : 0);
-    if (gone > 0) {
+    if (gone > 0 && unexamined > 0) {
+        sentences.push(`${countBatches(gone)} may remain, because the node examines only a part of so large a backlog. `
+            + "Use 'doozer streams' for the rest.");
+    } else if (gone > 0) {
         sentences.push(`${countBatches(gone)} had already been delivered, retried or discarded.`);
     }
     return sentences.join(' ');
