@@ -26,7 +26,7 @@ internal sealed partial class OldValueMover : IAsyncDisposable
     private readonly ValueArchive _archive;
     private readonly SemaphoreSlim _turn = new(1);
     private readonly List<WeakReference<Retention>> _retentions = [];
-    private volatile Progress _progress = new(null, 0, default);
+    private volatile ReplicaMark _progress = new(null, 0, default);
     private volatile Task _forgetting = Task.CompletedTask;
     private Revision _lostBefore;
     private long _pausedUntil = long.MinValue;
@@ -53,7 +53,7 @@ internal sealed partial class OldValueMover : IAsyncDisposable
     /// <summary>Gets a task that completes when the history has forgotten the values that could not be read.</summary>
     public Task Forgetting => _forgetting;
 
-    /// <summary>Records the replica's progress. Only a step or the load may call it, after the watches have the changes.</summary>
+    /// <summary>Records a new state. Only a step or the load may call it, after the watches have the changes.</summary>
     public void OnStateChanged()
     {
         var machine = _host.Machine;
@@ -175,7 +175,7 @@ internal sealed partial class OldValueMover : IAsyncDisposable
         return true;
     }
 
-    private void MoveValues(Progress progress)
+    private void MoveValues(ReplicaMark progress)
     {
         if (_services.Journal.Space is not { IsFull: false, IsAmple: true, RoomBytes: >= MinRoomBytes } space)
         {
@@ -255,5 +255,5 @@ internal sealed partial class OldValueMover : IAsyncDisposable
         + "older value could not be read. The current data and the journal are unaffected.")]
     private static partial void LogHistoryLost(ILogger logger, string store, Revision revision);
 
-    private sealed record Progress(History? History, long LogBytes, Revision OldestState);
+    private sealed record ReplicaMark(History? History, long LogBytes, Revision OldestState);
 }

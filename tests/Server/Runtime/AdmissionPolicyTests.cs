@@ -150,12 +150,14 @@ public sealed class AdmissionPolicyTests
         foreach (var each in (StateMachine[])[store, StateMachine.CreateGenesis([], new(), store.Current)])
         {
             Assert.Equal(Batch.Length + 700 + Delayed.Length + 300, each.StreamBytes);
-            Assert.Equal(MemoryCost.OfFiles(2, each.StreamBytes), each.StreamMemoryBytes);
+            Assert.Equal(MemoryOf(2, each.StreamBytes), each.StreamMemoryBytes);
             Assert.Equal(Delayed.Length + 300, each.DelayedBytes);
-            Assert.Equal(MemoryCost.OfFiles(1, each.DelayedBytes), each.DelayedMemoryBytes);
+            Assert.Equal(MemoryOf(1, each.DelayedBytes), each.DelayedMemoryBytes);
             Assert.Equal(TokenLimits.SizeOf(Delayed, 300), each.Current.DelayedBytesOf(Author));
             Assert.Equal(TokenLimits.SizeOf(Batch, 700) + TokenLimits.SizeOf(Delayed, 300), each.Current.StreamBytesOf(Author));
         }
+
+        static long MemoryOf(int files, long bytes) => MemoryCost.OfFiles(files, bytes) + MemoryCost.OfCells(files, bytes);
     }
 
     // The model states each limit directly, from the kinds that the generator has chosen.

@@ -41,7 +41,7 @@ public sealed class MemoryBudgetTests
         budget.Track(() => machine);
         budget.Track(() => null);
 
-        Assert.InRange(budget.FileBytes - budget.FreeBytes, 2_100, 2_200);
+        Assert.InRange(budget.FileBytes - budget.FreeBytes, 2_200, 2_300);
     }
 
     [Theory]
