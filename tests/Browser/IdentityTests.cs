@@ -196,9 +196,10 @@ public sealed class IdentityTests(Browser browser, SharedWritableNode node)
         async Task RequireOfferAsync(string kind, string button)
         {
             var entries = page.GetByTestId(kind);
-            await Expect(entries.Filter(new() { HasText = "offer-own" }).GetByText(button)).ToBeVisibleAsync();
+            var exact = new LocatorGetByTextOptions { Exact = true };
+            await Expect(entries.Filter(new() { HasText = "offer-own" }).GetByText(button, exact)).ToBeVisibleAsync();
             await Expect(entries.Filter(new() { HasText = "offer-other" })).ToBeVisibleAsync();
-            await Expect(entries.Filter(new() { HasText = "offer-other" }).GetByText(button)).ToBeHiddenAsync();
+            await Expect(entries.Filter(new() { HasText = "offer-other" }).GetByText(button, exact)).ToBeHiddenAsync();
         }
     }
 

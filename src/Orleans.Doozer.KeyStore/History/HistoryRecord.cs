@@ -19,7 +19,7 @@ internal record HistoryRecord(
     /// <summary>Gets whether the next revision belongs to the same transaction.</summary>
     public bool IsContinued { get; init; }
 
-    /// <summary>Gets whether it rewrote a persistent file with the same value. Comparing them later could need the disk.</summary>
+    /// <summary>Gets whether it rewrote a persistent file with the same value. A later comparison may need the disk.</summary>
     public bool KeepsValue { get; init; }
 
     /// <summary>Gets the low bits of the files' checksum after it. They fit into the record's padding.</summary>

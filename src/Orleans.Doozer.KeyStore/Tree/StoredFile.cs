@@ -36,7 +36,11 @@ internal readonly struct StoredFile
             BinaryPrimitives.WriteInt64LittleEndian(content.AsSpan(HeadLength), lease.Value);
         }
 
-        _item = NeedsCell(value.Length, lease) ? new ValueCell(content, revision, stamp, EncryptedValue.HasPrefix(value)) : content;
+        _item = content;
+        if (NeedsCell(value.Length, lease))
+        {
+            _item = new ValueCell(content, revision, stamp, EncryptedValue.HasPrefix(value));
+        }
     }
 
     private StoredFile(object? item, int offset) => (_item, _offset) = (item, offset);

@@ -1,6 +1,6 @@
 namespace Orleans.Doozer.Runtime;
 
-/// <summary>Runs work that may wait for the disk on a thread of its own, because a blocked pool starves Orleans' probes.</summary>
+/// <summary>Runs work that may wait for the disk on its own thread, because a blocked pool starves Orleans' probes.</summary>
 internal static class BlockingWork
 {
     private const TaskCreationOptions Options =

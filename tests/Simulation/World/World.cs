@@ -44,7 +44,7 @@ internal sealed class World
     public bool HasPurges =>
         !Options.Mistakes && (InjectedBug == InjectedBug.ErasureNotResumed || (InjectedBug == InjectedBug.None && Seed % 3 == 2));
 
-    /// <summary>Gets whether old values leave memory. Only runs with limited resources have values that are large enough.</summary>
+    /// <summary>Gets whether old values leave memory. Only runs with limited resources have large enough values.</summary>
     public bool HasOldValueFiles => Options.HasLimitedResources && InjectedBug == InjectedBug.None;
 
     /// <summary>Gets or sets whether a read of an old value has failed on any node.</summary>
