@@ -69,6 +69,14 @@ public sealed class DoozerStreamBatch : IBatchContainer
     [Id(9)]
     internal int FirstIndex { get; private set; }
 
+    /// <summary>Gets or sets the subscription's next batches, with which the subscriber may continue in the same call.</summary>
+    [Id(10)]
+    internal DoozerStreamBatch[]? Followers { get; set; }
+
+    /// <summary>Gets or sets how many of the next batches the subscriber has reported as handled too.</summary>
+    [field: NonSerialized]
+    internal int HandledFollowers { get; set; }
+
     internal Revision Revision => new(_revision);
 
     /// <summary>Gets the type for which the events were last enumerated, which is that of the subscription's handler.</summary>
@@ -140,6 +148,8 @@ public sealed class DoozerStreamBatch : IBatchContainer
         RequestContextExtensions.Import(context);
         return true;
     }
+
+    internal bool HasContextOf(DoozerStreamBatch other) => _context.Span.SequenceEqual(other._context.Span);
 
     internal Dictionary<string, object>? ReadContext() =>
         _context.IsEmpty ? null : _serializer.Deserialize<Dictionary<string, object>>(_context.Span);

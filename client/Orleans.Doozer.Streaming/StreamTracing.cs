@@ -13,6 +13,8 @@ internal static class StreamTracing
 {
     private static readonly ActivitySource Source = new(Telemetry.Name);
 
+    public static bool IsEnabled => Source.HasListeners();
+
     /// <summary>Starts the span of a publication that has its own write.</summary>
     public static Activity? StartSend(string provider, StreamId stream, int events) =>
         Start("send", "send", ActivityKind.Producer, provider, stream)?.SetEventCount(events);

@@ -3,8 +3,8 @@ namespace Orleans.Doozer;
 /// <summary>What the streams need of a Doozer grain storage, whose package they do not reference.</summary>
 internal interface IDoozerGrainStorage
 {
-    /// <summary>Returns false only if a linearizable read finds no state of a grain whose ID has a prefix.</summary>
-    Task<bool> MayHaveStatesAsync(string grainPrefix);
+    /// <summary>Returns false only if a read finds no state of a grain whose ID has a prefix.</summary>
+    Task<bool> MayHaveStatesAsync(string grainPrefix, DoozerRead read);
 
     /// <summary>Reads at least the states of the grains whose ID has a prefix. They may change meanwhile.</summary>
     IAsyncEnumerable<T> ScanAsync<T>(string grainPrefix, CancellationToken cancellationToken);

@@ -47,9 +47,8 @@ internal sealed class DoozerGrainStorage(
     public IAsyncEnumerable<StoredState> ListAsync(CancellationToken cancellationToken) =>
         files.ListAsync(doozer, Codec, cancellationToken);
 
-    public async Task<bool> MayHaveStatesAsync(string grainPrefix)
+    public async Task<bool> MayHaveStatesAsync(string grainPrefix, DoozerRead read)
     {
-        var read = DoozerRead.Linearizable;
         foreach (var glob in files.GlobsOf(grainPrefix))
         {
             var page = await doozer.ReadPageAsync(glob, after: null, limit: 1, read).ConfigureAwait(false);

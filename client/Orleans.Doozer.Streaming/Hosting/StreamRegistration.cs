@@ -49,6 +49,7 @@ internal sealed record StreamRegistration(string Name)
     {
         services.TryAddSingleton(_ => OrleansInternals.Create());
         services.TryAddSingleton<BacklogMeter>();
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IOutgoingGrainCallFilter, FollowerCountFilter>());
         DeclaredStateFactory.AddTo(services);
         services.AddHostedService(provider => provider.GetRequiredService<BacklogMeter>());
         services.AddKeyedSingleton(name, (provider, _) => new SiloSurvey(provider, StoreOf(provider)));

@@ -129,7 +129,7 @@ internal sealed class QueueReader : IQueueAdapterReceiver, IDisposable
     {
         // Timers have a resolution of a millisecond, and a shorter wait would spin.
         var milliseconds = Math.Max(1, Math.Ceiling((_state.RescanAt - Now).TotalMilliseconds));
-        await ((Task)_trigger.Fired.WaitAsync(TimeSpan.FromMilliseconds(milliseconds), _store.Time, _stopping.Token))
+        await _trigger.Fired.WaitAsync(TimeSpan.FromMilliseconds(milliseconds), _store.Time, _stopping.Token)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 
@@ -140,20 +140,20 @@ internal sealed class QueueReader : IQueueAdapterReceiver, IDisposable
         {
             if (_trigger.Fired.IsCompleted)
             {
-                _state.OnAppended(await _trigger.Fired);
+                await _trigger.Fired;
+                _state.OnAppended(_trigger.Revision);
+            }
+
+            if (Now < _state.RescanAt && _trigger.TakePage() is { } watched)
+            {
+                return TryAccept(watched);
             }
 
             var request = _state.BeginRead(Now);
             var page = await _store.Client.ReadPageAsync(_glob, request.After, PageFiles, request.Read, _stopping.Token);
             _stopping.Token.ThrowIfCancellationRequested();
-            if (_state.OnPage(page, Now) is { } locked)
-            {
-                _log.KeyMissing(locked);
-                return false;
-            }
-
             _trigger.Arm(page);
-            return true;
+            return TryAccept(page);
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
@@ -166,6 +166,17 @@ internal sealed class QueueReader : IQueueAdapterReceiver, IDisposable
             _state.OnReadFailed();
             return false;
         }
+    }
+
+    private bool TryAccept(DoozerPage page)
+    {
+        if (_state.OnPage(page, Now) is not { } locked)
+        {
+            return true;
+        }
+
+        _log.KeyMissing(locked);
+        return false;
     }
 
     private async Task SweepAsync()

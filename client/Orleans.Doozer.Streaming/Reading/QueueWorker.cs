@@ -12,7 +12,7 @@ internal sealed class QueueWorker(IServiceProvider services, StreamStore store, 
 {
     private readonly SubscriptionFinder _finder = services.GetRequiredKeyedService<SubscriptionFinder>(store.Provider);
     private readonly SubscribedNamespaces _namespaces =
-        new(OrleansInternals.FindRecordStorage(services, store.Provider), store.Provider, store.Time);
+        new(OrleansInternals.FindRecordStorage(services, store.Provider), store);
 
     private readonly SubscriberCaller _caller = new(services, store.Provider);
     private readonly SubscriberLocator _locator =
@@ -30,7 +30,7 @@ internal sealed class QueueWorker(IServiceProvider services, StreamStore store, 
     {
         try
         {
-            var subscriptions = await _finder.FindAsync(lookup.Stream, _namespaces);
+            var subscriptions = await _finder.FindAsync(lookup, _namespaces);
             log.Found(lookup.Stream, subscriptions);
             return subscriptions;
         }
@@ -64,8 +64,7 @@ internal sealed class QueueWorker(IServiceProvider services, StreamStore store, 
 
         try
         {
-            var copy = batch.CopyFor(store.Provider, _firstDelivery + call.Number, call.Revision, call.Subscription.IsImplicit);
-            var answer = await _caller.DeliverAsync(call.Subscription, copy, log);
+            var answer = await _caller.DeliverAsync(call.Subscription, CopyFor(call, batch), log);
             if (answer.Kind == AnswerKind.NoRoom)
             {
                 log.NoRoom(call.Stream, answer);
@@ -137,6 +136,20 @@ internal sealed class QueueWorker(IServiceProvider services, StreamStore store, 
     {
         _meter.CountDrop(store.Provider, queue);
         log.Dropped(drop.Stream);
+    }
+
+    private DoozerStreamBatch CopyFor(Call call, DoozerStreamBatch batch)
+    {
+        var copy = Copy(batch, call.Number, call.Revision);
+        if (call.Followers.Count > 0 && _caller.TakesFollowers)
+        {
+            copy.Followers = [.. call.Followers.Select(each => Copy(each.Content, each.Number, each.Batch.Revision))];
+        }
+
+        return copy;
+
+        DoozerStreamBatch Copy(DoozerStreamBatch content, long number, Revision revision) =>
+            content.CopyFor(store.Provider, _firstDelivery + number, revision, call.Subscription.IsImplicit);
     }
 
     private async ValueTask<Answer?> FindListedAnswerAsync(

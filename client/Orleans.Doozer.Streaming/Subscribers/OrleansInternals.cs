@@ -83,6 +83,10 @@ internal sealed class OrleansInternals
         return isDelivery ? context.Request.GetArgument(2) as DoozerStreamBatch : null;
     }
 
+    /// <summary>Makes the next invocation of a call deliver another batch.</summary>
+    public static void ReplaceBatch(IGrainCallContext delivery, DoozerStreamBatch batch) =>
+        delivery.Request.SetArgument(2, batch);
+
     /// <summary>Returns the subscription to which a call delivers its batch.</summary>
     public static Guid SubscriptionOf(IGrainCallContext delivery) => ((GuidId)delivery.Request.GetArgument(0)!).Guid;
 

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 
@@ -9,10 +8,11 @@ namespace Orleans.Doozer.Streaming;
 /// <summary>
 /// Runs in the subscriber's process, and makes a successful delivery mean that a handler has received each event. Orleans also
 /// reports success if the subscription has no handler, takes another type, or loses its handler within the batch. A call that
-/// repeats a slow delivery gets the result of that delivery.
+/// repeats a slow delivery gets the result of that delivery. A call that has also handled followers returns their number.
 /// </summary>
 internal sealed class ReceiptFilter(
-    IOptionsMonitor<DoozerStreamOptions> options, [FromKeyedServices(DoozerClock.ServiceKey)] TimeProvider time)
+    IServiceProvider services, IOptionsMonitor<DoozerStreamOptions> options,
+    [FromKeyedServices(DoozerClock.ServiceKey)] TimeProvider time)
     : IIncomingGrainCallFilter
 {
     private const string NoExplicitHandler =
@@ -24,13 +24,11 @@ internal sealed class ReceiptFilter(
 
     private const string ReplacedHandler = "the handler was replaced or removed before it had received the whole batch";
 
-    // The caller of a faster delivery has rarely timed out. Forgetting those keeps the table small.
-    private static readonly TimeSpan SlowTime = TimeSpan.FromSeconds(1);
+    // The subscriber's other calls wait meanwhile.
+    private static readonly TimeSpan FollowerTime = TimeSpan.FromMilliseconds(2);
 
-    // This exceeds the reader's backoff and its next lookup.
-    private static readonly TimeSpan Retention = TimeSpan.FromMinutes(2);
-
-    private readonly ConcurrentDictionary<(long Delivery, int FirstIndex), Task<Receipt>> _deliveries = [];
+    private readonly DeliveryTable _deliveries = new(time);
+    private readonly Lazy<bool> _hasForeignFilter = new(() => CallFilters.WouldMissFollowers(services));
 
     public Task Invoke(IIncomingGrainCallContext context) =>
         OrleansInternals.FindBatch(context) is { } batch ? ReceiveAsync(context, batch) : context.Invoke();
@@ -74,34 +72,83 @@ internal sealed class ReceiptFilter(
 
     private async Task ReceiveAsync(IIncomingGrainCallContext context, DoozerStreamBatch batch)
     {
-        CurrentBatch.Set(batch);
-
         // Without an ID, the caller expects no receipt.
         if (batch.Delivery == 0)
         {
+            CurrentBatch.Set(batch);
             await InvokeAsync(context, batch);
             return;
         }
 
-        var id = (batch.Delivery, batch.FirstIndex);
-        if (!_deliveries.TryGetValue(id, out var delivery))
+        if (_deliveries.Find(batch) is not { } delivery)
         {
             var startedAt = time.GetTimestamp();
-            delivery = HandleAsync(context, batch);
-            RememberAsync(id, delivery, startedAt).Ignore();
+            delivery = new(HandleAsync(context, batch));
+            Task call = delivery.Receipt;
+            if (delivery.IsHandled && batch.Followers is not null && !HasFilterInTheWay(context))
+            {
+                call = HandleFollowersAsync(context, batch, delivery, startedAt);
+            }
+
+            _deliveries.KeepIfSlow(batch, delivery, call, startedAt);
+            await call;
         }
 
-        var receipt = await delivery;
+        var receipt = await delivery.Receipt;
         if (receipt.Unhandled is { } unhandled)
         {
             throw unhandled;
         }
 
-        context.Result = receipt.Handshake;
+        context.Result = delivery.HandledFollowers > 0 ? delivery.HandledFollowers : receipt.Handshake;
+    }
+
+    private bool HasFilterInTheWay(IIncomingGrainCallContext context) =>
+        _hasForeignFilter.Value || context.TargetContext.GrainInstance is IIncomingGrainCallFilter;
+
+    /// <summary>Continues a call while the handlers neither wait nor fail. Another call would cost more than they do.</summary>
+    private async Task HandleFollowersAsync(
+        IIncomingGrainCallContext context, DoozerStreamBatch batch, HandlerRun first, long startedAt)
+    {
+        var previous = first;
+        foreach (var follower in batch.Followers!)
+        {
+            if ((await previous.Receipt).IsLast || time.GetElapsedTime(startedAt) >= FollowerTime)
+            {
+                return;
+            }
+
+            OrleansInternals.ReplaceBatch(context, follower);
+            previous = new(HandleAsync(context, follower));
+            if (!previous.IsHandled)
+            {
+                await FinishFollowerAsync(follower, previous, first, startedAt);
+                return;
+            }
+
+            first.HandledFollowers++;
+        }
+    }
+
+    // A failure must leave through a call of its own batch, so that Orleans, other filters and the reader treat it as usual.
+    private async Task FinishFollowerAsync(DoozerStreamBatch follower, HandlerRun delivery, HandlerRun first, long startedAt)
+    {
+        _deliveries.KeepIfSlow(follower, delivery, delivery.Receipt, startedAt);
+        await ((Task)delivery.Receipt)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        if (delivery.IsHandled)
+        {
+            first.HandledFollowers++;
+        }
+        else
+        {
+            _deliveries.KeepUnreported(follower, delivery);
+        }
     }
 
     private async Task<Receipt> HandleAsync(IIncomingGrainCallContext context, DoozerStreamBatch batch)
     {
+        CurrentBatch.Set(batch);
         var reception = Reception.Start(OrleansInternals.SubscriptionOf(context), batch);
         await InvokeAsync(context, batch);
         if (context.Result is { } handshake)
@@ -110,23 +157,7 @@ internal sealed class ReceiptFilter(
         }
 
         var isDeclined = batch.IsImplicit && IsDeclined(context.TargetContext, batch);
-        return new(null, isDeclined ? null : FindUnhandled(batch, reception));
-    }
-
-    private async Task RememberAsync((long, int) id, Task<Receipt> delivery, long startedAt)
-    {
-        _deliveries[id] = delivery;
-        try
-        {
-            if ((await delivery).Handshake is null && time.GetElapsedTime(startedAt) >= SlowTime)
-            {
-                await Task.Delay(Retention, time).ConfigureAwait(false);
-            }
-        }
-        finally
-        {
-            _deliveries.TryRemove(id, out _);
-        }
+        return new(null, isDeclined ? null : FindUnhandled(batch, reception), reception.HasDeactivated);
     }
 
     private UnhandledEventsException? FindUnhandled(DoozerStreamBatch batch, Reception reception)
@@ -157,6 +188,4 @@ internal sealed class ReceiptFilter(
 
     /// <summary>The streams for whose implicit subscriptions one activation has had a handler.</summary>
     private sealed class HandledStreams() : HashSet<QualifiedStreamId>(StreamIdComparer.Instance);
-
-    private readonly record struct Receipt(object? Handshake, UnhandledEventsException? Unhandled);
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Orleans.Runtime.Diagnostics;
 using Orleans.Streaming.Diagnostics;
 
 namespace Orleans.Doozer.Streaming;
@@ -38,6 +39,9 @@ internal sealed class Reception
     /// <summary>Gets the position after the last event that a handler has completed.</summary>
     public int NextIndex { get; private set; }
 
+    /// <summary>Gets whether a handler has begun to deactivate a grain, as with <c>DeactivateOnIdle</c>.</summary>
+    public bool HasDeactivated { get; private set; }
+
     /// <summary>Starts a reception, which is current for the rest of the calling asynchronous method.</summary>
     public static Reception Start(Guid subscription, DoozerStreamBatch batch)
     {
@@ -62,6 +66,11 @@ internal sealed class Reception
             {
                 value.Subscribe(this, static name => name == nameof(StreamingEvents.ItemDelivered) && Current is not null);
             }
+
+            if (value.Name == GrainLifecycleEvents.ListenerName)
+            {
+                value.Subscribe(this, static name => name == nameof(GrainLifecycleEvents.Deactivating) && Current is not null);
+            }
         }
 
         public void OnNext(KeyValuePair<string, object?> value)
@@ -70,6 +79,11 @@ internal sealed class Reception
                 && Current is { } reception && reception.Subscription == item.SubscriptionId)
             {
                 reception.NextIndex = token.EventIndex + 1;
+            }
+
+            if (value.Value is GrainLifecycleEvents.Deactivating)
+            {
+                Current?.HasDeactivated = true;
             }
         }
 

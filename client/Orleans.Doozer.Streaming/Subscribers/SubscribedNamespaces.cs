@@ -6,26 +6,36 @@ namespace Orleans.Doozer.Streaming;
 /// Tells one reader whether a namespace may have explicit subscriptions. If it has none, one read of the storage replaces a grain
 /// call for each stream of a page, and those streams do not depend on the silos of their rendezvous grains.
 /// </summary>
+/// <remarks>
+/// If the subscriptions are in the store of the events, a read at the page's revision finds all that existed when the page was
+/// read, and needs no other node. A namespace's first read is still linearizable, because an earlier lookup may have found a
+/// subscription that is newer than its page.
+/// </remarks>
 /// <param name="records">The storage of the subscriptions, or null if it is of another kind, and cannot be listed.</param>
-/// <param name="provider">The provider's name.</param>
-/// <param name="time">The clock.</param>
-internal sealed class SubscribedNamespaces(IDoozerGrainStorage? records, string provider, TimeProvider time)
+/// <param name="store">The store of the events.</param>
+internal sealed class SubscribedNamespaces(IDoozerGrainStorage? records, StreamStore store)
 {
     private static readonly TimeSpan Retention = TimeSpan.FromSeconds(10);
 
-    private readonly Dictionary<string, Task<bool>> _dueChecks = [];
+    private readonly Dictionary<string, (Task<bool> Result, Revision Revision)> _dueChecks = [];
 
     // An outdated "yes" only costs a grain call, but an outdated "no" would lose events.
     private readonly HashSet<string> _subscribed = [];
-    private long _clearedAt = time.GetTimestamp();
+    private readonly HashSet<string> _lastFoundEmpty = [];
+    private bool? _sharesStore;
+    private long _clearedAt = store.Time.GetTimestamp();
 
-    /// <summary>Returns false only if a read that began after this call has found no record.</summary>
-    public Task<bool> MayHaveSubscriptionsAsync(StreamId stream)
+    /// <summary>Returns false only if a read that is at least as recent as a page has found no record.</summary>
+    /// <param name="stream">The stream.</param>
+    /// <param name="revision">The revision of that page.</param>
+    public Task<bool> MayHaveSubscriptionsAsync(StreamId stream, Revision revision)
     {
-        if (time.GetElapsedTime(_clearedAt) > Retention)
+        if (store.Time.GetElapsedTime(_clearedAt) > Retention)
         {
             _subscribed.Clear();
-            _clearedAt = time.GetTimestamp();
+            _lastFoundEmpty.Clear();
+            _sharesStore = null;
+            _clearedAt = store.Time.GetTimestamp();
         }
 
         var space = stream.GetNamespace();
@@ -36,25 +46,32 @@ internal sealed class SubscribedNamespaces(IDoozerGrainStorage? records, string 
 
         if (!_dueChecks.TryGetValue(space, out var check))
         {
-            check = CheckAsync(records, space);
-            _dueChecks.Add(space, check);
+            check.Result = CheckAsync(records, space);
         }
 
-        return check;
+        _dueChecks[space] = (check.Result, Revision.Max(check.Revision, revision));
+        return check.Result;
     }
 
     private async Task<bool> CheckAsync(IDoozerGrainStorage storage, string space)
     {
         // The other lookups of this turn share the read.
         await Task.Yield();
-        _dueChecks.Remove(space);
+        _dueChecks.Remove(space, out var check);
         using var scope = UnsampledScope.Start();
-        if (!await storage.MayHaveStatesAsync($"{OrleansInternals.RendezvousGrain}/{provider}/{space}/"))
+        var read = _lastFoundEmpty.Contains(space) ? DoozerRead.AtLeast(check.Revision) : DoozerRead.Linearizable;
+        if (await storage.MayHaveStatesAsync($"{OrleansInternals.RendezvousGrain}/{store.Provider}/{space}/", read))
         {
-            return false;
+            _subscribed.Add(space);
+            return true;
         }
 
-        _subscribed.Add(space);
-        return true;
+        _sharesStore ??= await storage.SharesStoreAsync(store.Client);
+        if (_sharesStore == true)
+        {
+            _lastFoundEmpty.Add(space);
+        }
+
+        return false;
     }
 }

@@ -15,6 +15,10 @@ internal sealed class SubscriberCaller(IServiceProvider services, string provide
         services.GetRequiredService<OrleansInternals>().GetConsumerInterface(services);
 
     private readonly IStreamFilter? _filter = services.GetKeyedService<IStreamFilter>(provider);
+    private readonly bool _hasFilterInTheWay = CallFilters.WouldSeeCount(services);
+
+    /// <summary>Gets whether a call may have followers. A stream filter and a span each concern one batch.</summary>
+    public bool TakesFollowers => _filter is null && !_hasFilterInTheWay && !StreamTracing.IsEnabled;
 
     /// <exception cref="Exception">The subscription of a client that has left could not be removed.</exception>
     public async Task<Answer> DeliverAsync(Subscription subscription, DoozerStreamBatch batch, ReaderLog log)
@@ -56,7 +60,7 @@ internal sealed class SubscriberCaller(IServiceProvider services, string provide
                 await StreamTracing.DeliverAsync(batch, subscription.Subscriber, () => SendAsync(subscription, stream, batch));
             }
 
-            return Answer.Handled;
+            return Answer.Handled with { Followers = batch.HandledFollowers };
         }
         catch (UnhandledEventsException receipt)
         {

@@ -33,12 +33,13 @@ internal sealed class SubscriptionFinder
     /// <summary>Records the implicit subscribers of the active silos, unless that was done a moment ago.</summary>
     public Task RecordImplicitSubscribersAsync() => _implicit?.GetAsync() ?? Task.CompletedTask;
 
-    public async Task<List<Subscription>> FindAsync(StreamId id, SubscribedNamespaces namespaces)
+    public async Task<List<Subscription>> FindAsync(Lookup lookup, SubscribedNamespaces namespaces)
     {
+        var id = lookup.Stream;
         var stream = new QualifiedStreamId(_store.Provider, id);
         var startedAt = _store.Time.GetTimestamp();
         var found = new List<Subscription>();
-        if (_hasExplicit && await namespaces.MayHaveSubscriptionsAsync(id))
+        if (_hasExplicit && await namespaces.MayHaveSubscriptionsAsync(id, lookup.Revision))
         {
             using var scope = UnsampledScope.Start();
             foreach (var each in await _orleans.GetConsumersAsync(_grains, stream))

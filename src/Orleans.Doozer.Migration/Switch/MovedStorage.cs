@@ -25,8 +25,8 @@ internal sealed class MovedStorage(IGrainStorage doozer, CopyGate gate)
         gate.RunAsync(() => doozer.ClearStateAsync(stateName, grainId, grainState, token), token);
 
     // An unfinished copy may lack a state. The caller then asks its grain, which the gate fails.
-    public Task<bool> MayHaveStatesAsync(string grainPrefix) =>
-        gate.IsOpen ? ((IDoozerGrainStorage)doozer).MayHaveStatesAsync(grainPrefix) : Task.FromResult(true);
+    public Task<bool> MayHaveStatesAsync(string grainPrefix, DoozerRead read) =>
+        gate.IsOpen ? ((IDoozerGrainStorage)doozer).MayHaveStatesAsync(grainPrefix, read) : Task.FromResult(true);
 
     public IAsyncEnumerable<T> ScanAsync<T>(string grainPrefix, CancellationToken cancellationToken) =>
         ((IDoozerGrainStorage)doozer).ScanAsync<T>(grainPrefix, cancellationToken);

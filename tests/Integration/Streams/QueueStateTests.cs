@@ -430,6 +430,49 @@ public sealed class QueueStateTests
         Assert.Equal(DoozerRead.AtLeast(new(3)), _state.BeginRead(_now).Read);
     }
 
+    [Theory]
+    [InlineData("released")]
+    [InlineData("retried")]
+    [InlineData("other context")]
+    [InlineData("large")]
+    public void Followers_OneCannotShareTheCall_EndBeforeIt(string obstacle)
+    {
+        DoozerEntry[] files = [Next(), Next(), Next(size: obstacle == "large" ? 40_000 : 0), Next()];
+        if (obstacle == "retried")
+        {
+            files[2] = files[2] with { Revision = new(_revision) };
+        }
+
+        if (obstacle == "other context")
+        {
+            files[2] = files[2] with { Value = BatchFile.Write(Stream(0), [1], new() { ["tenant"] = "b" }, Serializer) };
+        }
+
+        Read(files);
+        _state.OnFound(Assert.IsType<Lookup>(Assert.Single(TakeDue())), [_subscriptions[0]]);
+        var call = Assert.IsType<Call>(Assert.Single(TakeDue()));
+        if (obstacle == "released")
+        {
+            call.Followers[1].Batch.Content = null;
+        }
+
+        Assert.Equal([files[1].Path], call.Lane.ChooseFollowers().Select(each => each.Batch.Path));
+    }
+
+    [Theory]
+    [InlineData(new[] { 2, 2, 2, 2 }, false)]
+    [InlineData(new[] { 3 }, true)]
+    [InlineData(new[] { 9, 0, 1 }, true)]
+    [InlineData(new[] { 500, 0, 0, 0, 0, 0, 0, 0, 0 }, false)]
+    public void Pace_PagesHaveSoManyFiles_PollsOnlyWhileTheyAreLarge(int[] pages, bool isBusy)
+    {
+        var pace = new ReadPace();
+
+        Array.ForEach(pages, pace.OnRead);
+
+        Assert.Equal(isBusy, pace.IsBusy);
+    }
+
     private DoozerEntry Next(int stream = 0, int size = 0) => File(++_revision, Stream(stream), size);
 
     private void Read(params DoozerEntry[] files)

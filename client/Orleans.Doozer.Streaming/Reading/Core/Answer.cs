@@ -43,6 +43,9 @@ internal sealed partial record Answer(AnswerKind Kind, string Reason = "", Excep
     /// <summary>Gets the publisher's request context. The batch's file may have moved when the subscriber is notified.</summary>
     public Dictionary<string, object>? Context { get; init; }
 
+    /// <summary>Gets how many of the lane's next batches were handled too, by this call or by one that it repeats.</summary>
+    public int Followers { get; init; }
+
     /// <summary>Returns the answer of a call that has thrown.</summary>
     public static Answer Of(Exception exception)
     {

@@ -55,8 +55,26 @@ internal sealed class BatchCache
 
     public void ReleaseOld(TimeSpan now) => Array.ForEach([.. _cached.Where(batch => now - batch.ReadAt >= MaxAge)], Release);
 
+    public void OnCalled(Call call)
+    {
+        OnCalled(call.Lane.First!);
+        foreach (var follower in call.Followers)
+        {
+            OnCalled(follower.Batch);
+        }
+    }
+
+    public void OnAnswered(Call call)
+    {
+        OnAnswered(call.Lane.First!);
+        foreach (var follower in call.Followers)
+        {
+            OnAnswered(follower.Batch);
+        }
+    }
+
     // A batch counts once, so that the hanging subscribers of one stream cannot use up the room of all calls.
-    public void OnCalled(PendingBatch batch)
+    private void OnCalled(PendingBatch batch)
     {
         if (batch.Calls == 0)
         {
@@ -66,7 +84,7 @@ internal sealed class BatchCache
         batch.Calls++;
     }
 
-    public void OnAnswered(PendingBatch batch)
+    private void OnAnswered(PendingBatch batch)
     {
         batch.Calls--;
         if (batch.Calls == 0)

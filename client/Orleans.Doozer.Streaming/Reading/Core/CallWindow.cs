@@ -37,7 +37,7 @@ internal sealed class CallWindow(GrainId subscriber, RetryPolicy policy)
         lane.IsLastCall = lane.HasWaited && isOverdue;
         if (Room <= 0 && !isOverdue)
         {
-            _waiting.Enqueue(lane, lane.CallNumber!.Value);
+            _waiting.Enqueue(lane, lane.Turn!.Value);
             return false;
         }
 

@@ -1,7 +1,7 @@
 namespace Orleans.Doozer.Streaming;
 
 /// <summary>
-/// Gives each batch to the subscriptions of a lookup that began after the batch was read. Those include every subscription that
+/// Gives each batch to the subscriptions of a lookup that is as recent as the batch's page. Those include every subscription that
 /// preceded the publication, so the reader needs neither notifications nor a record as a producer. A batch is settled when each
 /// of them has handled it, has given it up, or has ended.
 /// </summary>
@@ -23,6 +23,7 @@ internal sealed class Dispatcher(RetryPolicy policy, BatchCache cache, Action<Pe
     private readonly Queue<FailedAttempt> _failedAttempts = [];
     private int _lookups;
     private long _callNumber;
+    private long _turn;
 
     /// <summary>Gets the estimated memory of the streams that have unfinished batches.</summary>
     public long StreamBytes { get; private set; }
@@ -32,7 +33,7 @@ internal sealed class Dispatcher(RetryPolicy policy, BatchCache cache, Action<Pe
 
     public IEnumerable<Lane> Lanes => _streams.Values.SelectMany(static stream => stream.Lanes.Values);
 
-    public void Add(PendingBatch batch)
+    public void Add(PendingBatch batch, Revision pageRevision)
     {
         if (!_streams.TryGetValue(batch.Stream, out var stream))
         {
@@ -41,6 +42,7 @@ internal sealed class Dispatcher(RetryPolicy policy, BatchCache cache, Action<Pe
             StreamBytes += stream.Bytes;
         }
 
+        stream.Revision = pageRevision;
         stream.Unaddressed.Enqueue(batch);
         RequestLookup(stream);
     }
@@ -81,7 +83,7 @@ internal sealed class Dispatcher(RetryPolicy policy, BatchCache cache, Action<Pe
         if (_lookups < MaxLookups && _dueLookups.TryDequeue(out var stream))
         {
             _lookups++;
-            return new Lookup(stream.Id, stream.Unaddressed.Count);
+            return new Lookup(stream.Id, stream.Unaddressed.Count, stream.Revision);
         }
 
         return _failedAttempts.TryDequeue(out var attempt) ? attempt : null;
@@ -120,15 +122,14 @@ internal sealed class Dispatcher(RetryPolicy policy, BatchCache cache, Action<Pe
     {
         var lane = call.Lane;
         var batch = lane.First!;
-        cache.OnAnswered(batch);
+        cache.OnAnswered(call);
         lane.Window!.OnAnswered(lane, answer, now);
         Wake(lane.Window, now);
         switch (answer.Kind)
         {
             case AnswerKind.Handled:
-                batch.OnHandled(lane);
-                lane.OnHandled();
-                Pass(lane);
+                lane.OnHandled(call, answer);
+                PassHandled(lane, 1 + answer.Followers);
                 break;
             case AnswerKind.Missing:
                 // An operator who has discarded this batch may have discarded those behind it too.
@@ -191,7 +192,8 @@ internal sealed class Dispatcher(RetryPolicy policy, BatchCache cache, Action<Pe
         {
             if (!lane.HasEnded)
             {
-                lane.Add(batch);
+                _callNumber++;
+                lane.Add(batch, _callNumber);
             }
         }
 
@@ -221,10 +223,10 @@ internal sealed class Dispatcher(RetryPolicy policy, BatchCache cache, Action<Pe
             return null;
         }
 
-        if (lane.CallNumber is null)
+        if (lane.Turn is null)
         {
-            _callNumber++;
-            lane.CallNumber = _callNumber;
+            _turn++;
+            lane.Turn = _turn;
             lane.DueSince = now;
         }
 
@@ -238,8 +240,13 @@ internal sealed class Dispatcher(RetryPolicy policy, BatchCache cache, Action<Pe
 
         lane.State = LaneState.Calling;
         lane.OnCalled(now);
-        cache.OnCalled(batch);
-        return new(lane, lane.Subscription, batch.Path, batch.Content, lane.CallNumber.Value) { Revision = batch.Revision };
+        var call = new Call(lane, lane.Subscription, batch.Path, batch.Content, lane.CallNumber)
+        {
+            Revision = batch.Revision,
+            Followers = lane.ChooseFollowers(),
+        };
+        cache.OnCalled(call);
+        return call;
     }
 
     private CallWindow JoinWindow(GrainId subscriber)
@@ -297,6 +304,18 @@ internal sealed class Dispatcher(RetryPolicy policy, BatchCache cache, Action<Pe
         lane.State = LaneState.Blocked;
         batch.OnGivenUp(lane, answer);
         Close(lane.TakeFirst());
+    }
+
+    private void PassHandled(Lane lane, int batches)
+    {
+        for (var count = 0; count < batches; count++)
+        {
+            var batch = lane.TakeFirst();
+            batch.OnHandled(lane);
+            Close(batch);
+        }
+
+        MakeReady(lane);
     }
 
     private void Pass(Lane lane)

@@ -38,7 +38,12 @@ internal sealed class Lane(StreamId stream, Subscription subscription, RetryPoli
     // A subscriber that is leaving removes its handler first, and its subscription a moment later.
     private static readonly TimeSpan UnsubscribeTime = TimeSpan.FromSeconds(1);
 
-    private readonly Queue<PendingBatch> _batches = [];
+    private const int MaxFollowerBytes = 32 << 10;
+
+    private readonly Queue<(PendingBatch Batch, long Number)> _batches = [];
+
+    // This follows what the subscriber has taken, so that little is sent in vain to a handler that waits.
+    private int _maxFollowers = 8;
     private TimeSpan? _attemptSince;
     private int _repetitions;
     private TimeSpan? _chargedSince;
@@ -60,10 +65,13 @@ internal sealed class Lane(StreamId stream, Subscription subscription, RetryPoli
     /// <summary>Gets or sets whether the last lookup lacked the subscription.</summary>
     public bool HasEnded { get; set; }
 
-    public PendingBatch? First => _batches.TryPeek(out var first) ? first : null;
+    public PendingBatch? First => _batches.TryPeek(out var first) ? first.Batch : null;
 
-    /// <summary>Gets or sets the <see cref="Call.Number"/> of the first batch, or null before its first call is due.</summary>
-    public long? CallNumber { get; set; }
+    /// <summary>Gets the <see cref="Call.Number"/> of the first batch.</summary>
+    public long CallNumber => _batches.Peek().Number;
+
+    /// <summary>Gets or sets the first batch's place among all that have become due, or null before it is due.</summary>
+    public long? Turn { get; set; }
 
     /// <summary>Gets or sets the time at which the first call of the first batch was due.</summary>
     public TimeSpan DueSince { get; set; }
@@ -95,15 +103,44 @@ internal sealed class Lane(StreamId stream, Subscription subscription, RetryPoli
     /// <summary>Determines whether the first batch was offered to the subscriber at least a time ago.</summary>
     public bool IsStuckFor(TimeSpan time, TimeSpan now) => now - _offeredAt >= time;
 
-    public void Add(PendingBatch batch)
+    public void Add(PendingBatch batch, long callNumber)
     {
         batch.OpenLanes++;
-        _batches.Enqueue(batch);
+        _batches.Enqueue((batch, callNumber));
+    }
+
+    /// <summary>Returns the batches that may accompany the first. They need no read, and have its request context.</summary>
+    public IReadOnlyList<Follower> ChooseFollowers()
+    {
+        if (_batches.Count == 1 || _repetitions > 0 || FailedAttempts > 0 || First!.Content is not { } first)
+        {
+            return [];
+        }
+
+        var followers = new List<Follower>();
+        var bytes = 0;
+        foreach (var (batch, number) in _batches.Skip(1).Take(_maxFollowers))
+        {
+            bytes += batch.Bytes;
+            if (bytes > MaxFollowerBytes || batch.Content is not { } content)
+            {
+                break;
+            }
+
+            if (HandledList.MayExist(content) || !content.HasContextOf(first))
+            {
+                break;
+            }
+
+            followers.Add(new(batch, content, number));
+        }
+
+        return followers;
     }
 
     public PendingBatch TakeFirst()
     {
-        CallNumber = null;
+        Turn = null;
         HasWaited = false;
         _chargedSince = null;
         _excuses = 0;
@@ -113,7 +150,7 @@ internal sealed class Lane(StreamId stream, Subscription subscription, RetryPoli
         FailedAttempts = 0;
         _attemptSince = null;
         _repetitions = 0;
-        return _batches.Dequeue();
+        return _batches.Dequeue().Batch;
     }
 
     public void OnCalled(TimeSpan now)
@@ -137,7 +174,14 @@ internal sealed class Lane(StreamId stream, Subscription subscription, RetryPoli
         }
     }
 
-    public void OnHandled() => _unhandledSince = null;
+    public void OnHandled(Call call, Answer answer)
+    {
+        _unhandledSince = null;
+        if (answer.Followers < call.Followers.Count || answer.Followers >= _maxFollowers)
+        {
+            _maxFollowers = (2 * answer.Followers) + 1;
+        }
+    }
 
     /// <summary>Decides about the first batch, and sets <see cref="RetryAt"/>.</summary>
     /// <param name="answer">Why the batch was not handled.</param>

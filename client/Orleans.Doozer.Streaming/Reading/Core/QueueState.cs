@@ -145,7 +145,7 @@ internal sealed class QueueState
             {
                 var batch = new PendingBatch(file, content, now);
                 _cache.Add(batch);
-                _dispatcher.Add(batch);
+                _dispatcher.Add(batch, page.Revision);
             }
             else
             {

@@ -6,7 +6,8 @@ internal abstract record Work;
 /// <summary>Finds the current subscriptions of a stream.</summary>
 /// <param name="Stream">The stream.</param>
 /// <param name="Batches">The number of its batches that were read before the lookup began, and await its result.</param>
-internal sealed record Lookup(StreamId Stream, int Batches) : Work;
+/// <param name="Revision">The revision of the last page with one of its batches. The result must not be older.</param>
+internal sealed record Lookup(StreamId Stream, int Batches, Revision Revision) : Work;
 
 /// <summary>Delivers a batch to one subscription.</summary>
 /// <param name="Lane">The lane that gets the answer.</param>
@@ -20,7 +21,16 @@ internal sealed record Call(Lane Lane, Subscription Subscription, string Path, D
 
     /// <summary>Gets the sequence number that the batch's events had when the file was first read.</summary>
     public required Revision Revision { get; init; }
+
+    /// <summary>Gets the lane's next batches, which the subscriber may handle in the same call.</summary>
+    public IReadOnlyList<Follower> Followers { get; init; } = [];
 }
+
+/// <summary>A batch that accompanies the call of an earlier one.</summary>
+/// <param name="Batch">The batch.</param>
+/// <param name="Content">Its content.</param>
+/// <param name="Number">The <see cref="Call.Number"/> of its own call.</param>
+internal readonly record struct Follower(PendingBatch Batch, DoozerStreamBatch Content, long Number);
 
 /// <summary>Reports to the log and to the subscriber that an attempt has failed.</summary>
 internal sealed record FailedAttempt(StreamId Stream, Subscription Subscription, Answer Answer) : Work;

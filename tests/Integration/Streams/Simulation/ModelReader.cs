@@ -7,6 +7,8 @@ public enum StreamBug
     DeletionAfterFirstSubscriber,
     FailureCountsAsHandled,
     LookupIsCached,
+    LookupIsOlderThanItsPage,
+    AllFollowersCountAsHandled,
     AbsentClassIsOmitted,
     MoveReportedBeforeItIsDurable,
     MoveKeepsNoCopy,
@@ -21,6 +23,9 @@ internal sealed class ModelReader(StreamWorld world)
     private readonly QueueState _state = new(StreamWorld.Policy, Batches.Decoder);
     private readonly Dictionary<StreamId, List<Subscription>> _cachedLookups = [];
     private readonly List<Action> _steps = [];
+    private readonly Dictionary<long, Answer> _unreported = [];
+    private WatchedFiles? _watched;
+    private Revision _watchedThrough;
     private bool _isReading;
 
     public QueueState State => _state;
@@ -59,6 +64,12 @@ internal sealed class ModelReader(StreamWorld world)
             return;
         }
 
+        if (TryWatch())
+        {
+            return;
+        }
+
+        _watched = null;
         _isReading = true;
         var page = world.Store.Read(_state.BeginRead(world.Now), world.Random.Next(1, 20));
         _steps.Add(() =>
@@ -70,9 +81,36 @@ internal sealed class ModelReader(StreamWorld world)
             }
             else
             {
+                _watched = page.HasMore ? null : new();
+                _watchedThrough = page.Revision;
                 _state.OnPage(page, world.Now);
             }
         });
+    }
+
+    /// <summary>Receives some of the next changes. Returns false if the reader polls, or must read.</summary>
+    private bool TryWatch()
+    {
+        if (_watched is null || world.Now >= _state.RescanAt || world.Random.Next(8) == 0)
+        {
+            return false;
+        }
+
+        var changes = world.Store.Watch(_watchedThrough).Take(world.Random.Next(1, 20));
+        foreach (var change in changes.TakeWhile(_ => !_watched.NeedsRead))
+        {
+            _watched.Add(change);
+            _watchedThrough = change.Revision;
+        }
+
+        _state.OnAppended(_watched.Revision);
+        if (_watched.TakePage() is not { } page)
+        {
+            return false;
+        }
+
+        _state.OnPage(page with { Revision = _watchedThrough }, world.Now);
+        return true;
     }
 
     private void Perform(Work work)
@@ -83,7 +121,7 @@ internal sealed class ModelReader(StreamWorld world)
                 _state.OnLookupFailed(lookup, world.Now);
                 break;
             case Lookup lookup:
-                var subscriptions = Find(lookup.Stream);
+                var subscriptions = Find(lookup);
                 _steps.Add(() => _state.OnFound(lookup, subscriptions));
                 break;
             case Call call when call.Stream == Batches.Stream(0) && world.Faults.Happens(world.Faults.Hangs):
@@ -125,13 +163,21 @@ internal sealed class ModelReader(StreamWorld world)
         _steps.Add(() => _state.OnWritten(blockage, hasSucceeded));
     }
 
-    private List<Subscription> Find(StreamId stream)
+    private List<Subscription> Find(Lookup lookup)
     {
+        var stream = lookup.Stream;
+        var replica = world.Random.Next(2) == 0 ? lookup.Revision.Value : world.Store.Revision;
+        if (world.Bug == StreamBug.LookupIsOlderThanItsPage)
+        {
+            replica -= 10;
+        }
+
         if (world.Bug != StreamBug.LookupIsCached || !_cachedLookups.TryGetValue(stream, out var found))
         {
             found =
             [
                 .. world.Subscribers.Where(each => each.Stream == stream && !each.HasLeft)
+                    .Where(each => each.IsImplicit || each.Since.Value <= replica)
                     .Where(each => !each.IsAbsent || world.Bug != StreamBug.AbsentClassIsOmitted)
                     .Select(each => each.Subscription),
             ];
@@ -154,13 +200,40 @@ internal sealed class ModelReader(StreamWorld world)
         }
 
         var subscriber = world.Subscribers.Single(each => each.Subscription.Key == call.Subscription.Key);
-        var answer = subscriber.Receive(StreamWorld.NumberOf(call.Path));
+        if (!_unreported.Remove(call.Number, out var answer))
+        {
+            answer = subscriber.Receive(StreamWorld.NumberOf(call.Path));
+        }
+
+        if (answer.Kind == AnswerKind.Handled)
+        {
+            answer = answer with { Followers = DeliverFollowers(call, subscriber) };
+        }
+
         if (world.Bug == StreamBug.DeletionAfterFirstSubscriber && answer.Kind == AnswerKind.Handled)
         {
             world.Commit(new Deletion([call.Path]).Transaction);
         }
 
         return world.Bug == StreamBug.FailureCountsAsHandled ? Answer.Handled : answer;
+    }
+
+    private int DeliverFollowers(Call call, ModelSubscriber subscriber)
+    {
+        var handled = 0;
+        foreach (var follower in call.Followers.Take(world.Random.Next(call.Followers.Count + 1)))
+        {
+            var answer = subscriber.Receive(StreamWorld.NumberOf(follower.Batch.Path));
+            if (answer.Kind != AnswerKind.Handled)
+            {
+                _unreported[follower.Number] = answer;
+                break;
+            }
+
+            handled++;
+        }
+
+        return world.Bug == StreamBug.AllFollowersCountAsHandled ? call.Followers.Count : handled;
     }
 
     private Revision? Apply(Removal removal)

@@ -9,6 +9,7 @@ internal sealed class ModelStore(Random random)
     private const int PageBytes = 1 << 20;
 
     private readonly List<(long Revision, Tree Files)> _states = [(1, Tree.Empty.WithComparers(StringComparer.Ordinal))];
+    private readonly List<DoozerEvent> _changes = [];
 
     public long Revision => _states[^1].Revision;
 
@@ -18,7 +19,11 @@ internal sealed class ModelStore(Random random)
 
     public IEnumerable<DoozerEntry> Failed => Files.Values.Except(Queued);
 
-    public void Append(DoozerEntry file) => _states.Add((file.Revision.Value, Files.Add(file.Path, file)));
+    public void Append(DoozerEntry file) => Apply(new DoozerWrite(WriteKind.Set, file.Path, file.Value));
+
+    /// <summary>Returns what a watch of the queue receives after a revision. A restore sends nothing.</summary>
+    public List<DoozerEvent> Watch(Revision after) =>
+        _changes.FindAll(change => change.Revision > after && change.Path.StartsWith(Batches.Queue, StringComparison.Ordinal));
 
     public Revision Apply(params DoozerWrite[] writes)
     {
@@ -26,6 +31,8 @@ internal sealed class ModelStore(Random random)
         foreach (var write in writes)
         {
             revision++;
+            var kind = write.Kind == WriteKind.Delete ? DoozerEventKind.Delete : DoozerEventKind.Set;
+            _changes.Add(new(kind, write.Path, write.Value, new(revision), Previous: null));
             files = write.Kind == WriteKind.Delete
                 ? files.Remove(write.Path)
                 : files.SetItem(write.Path, new(write.Path, write.Value, new(revision)));
@@ -40,6 +47,7 @@ internal sealed class ModelStore(Random random)
     {
         var revision = Revision + 1000;
         _states.Clear();
+        _changes.Clear();
         _states.Add((revision, backup));
     }
 

@@ -11,6 +11,9 @@ internal sealed class ModelSubscriber(StreamWorld world, StreamId stream, int id
 
     public StreamId Stream => stream;
 
+    /// <summary>Gets the revision at which the subscription was stored. A replica that is behind it does not find it.</summary>
+    public Revision Since { get; } = world.Store.Apply(new DoozerWrite(WriteKind.Delete, "/subscription"));
+
     public bool IsImplicit => isImplicit;
 
     /// <summary>Gets or sets whether no silo has the class of this implicit subscriber.</summary>

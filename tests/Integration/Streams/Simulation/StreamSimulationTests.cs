@@ -21,6 +21,8 @@ public sealed class StreamSimulationTests
     [InlineData(StreamBug.DeletionAfterFirstSubscriber, "deleted too early")]
     [InlineData(StreamBug.FailureCountsAsHandled, "deleted too early")]
     [InlineData(StreamBug.LookupIsCached, "deleted too early")]
+    [InlineData(StreamBug.LookupIsOlderThanItsPage, "deleted too early")]
+    [InlineData(StreamBug.AllFollowersCountAsHandled, "deleted too early")]
     [InlineData(StreamBug.AbsentClassIsOmitted, "deleted too early")]
     [InlineData(StreamBug.MoveKeepsNoCopy, "deleted too early")]
     [InlineData(StreamBug.MoveReportedBeforeItIsDurable, "overtakes")]
