@@ -16,6 +16,18 @@ namespace Orleans.Doozer.KeyStore;
 internal record HistoryRecord(
     DoozerEventKind Kind, string Path, StoredFile File, StoredFile Previous, Revision Revision, Slot Position)
 {
+    // A history has 100,000 records, which these fields make 16 bytes smaller than the parameters' own types would.
+    private readonly object? _file = File.Exists ? File.Item : null;
+    private readonly object? _previous = Previous.Location.Item;
+    private readonly ushort _previousOffset = checked((ushort)Previous.Location.Offset);
+    private readonly byte _kind = (byte)Kind;
+
+    public DoozerEventKind Kind => (DoozerEventKind)_kind;
+
+    public StoredFile File => StoredFile.At(_file, offset: 0);
+
+    public StoredFile Previous => StoredFile.At(_previous, _previousOffset);
+
     /// <summary>Gets whether the next revision belongs to the same transaction.</summary>
     public bool IsContinued { get; init; }
 

@@ -14,6 +14,8 @@ public sealed class ValueCell
     /// <summary>The size of the smallest value that gets a cell. Emptying a smaller one would hardly repay the cell.</summary>
     internal const int MinValueBytes = 256;
 
+    // It is negated for an encrypted value, because a flag would make each cell 8 bytes larger.
+    private readonly int _length;
     private volatile byte[]? _content;
     private volatile ValueSegment? _segment;
     private int _position;
@@ -22,23 +24,22 @@ public sealed class ValueCell
     internal ValueCell(byte[] content, Revision revision, Stamp stamp, bool isEncrypted)
     {
         _content = content;
-        Length = content.Length;
+        _length = isEncrypted ? -content.Length : content.Length;
         Revision = revision;
         Stamp = stamp;
-        IsEncrypted = isEncrypted;
     }
 
     /// <summary>Gets whether reading the value needs the archive's file.</summary>
     public bool IsEmpty => _content is null;
 
     /// <summary>Gets the size of the content.</summary>
-    public int Length { get; }
+    public int Length => Math.Abs(_length);
 
     internal Revision Revision { get; }
 
     internal Stamp Stamp { get; }
 
-    internal bool IsEncrypted { get; }
+    internal bool IsEncrypted => _length < 0;
 
     internal bool IsArchived => _segment is not null;
 

@@ -28,6 +28,7 @@ public static class MemoryCost
     // The header and padding of the content array, the revision and the stamp, and the entry in the directory.
     private const int FileBytes = 64;
 
+    // The cell, and its entry in a segment of the archive.
     private const int CellBytes = 72;
 
     // The entry in the lease's set of files, and the header of its path string.

@@ -53,6 +53,9 @@ internal readonly struct StoredFile
     /// <summary>Gets the object that represents the file in the tree. For a packed file, it is a copy.</summary>
     public object Item => Detach()._item ?? throw new InvalidOperationException("the entry is not a file");
 
+    /// <summary>Gets the arguments for which <see cref="At"/> returns this file.</summary>
+    public TreeEntry Location => new(_item, _offset);
+
     /// <summary>Gets the cell through which the value can leave memory, or null if the file has none.</summary>
     public ValueCell? Cell => _item as ValueCell;
 
