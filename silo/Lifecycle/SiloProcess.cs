@@ -1,3 +1,4 @@
+using Doozer.Silo.Native;
 using Doozer.Silo.Threading;
 using Orleans.Doozer;
 using Orleans.Doozer.Clustering;
@@ -132,6 +133,7 @@ internal sealed class SiloProcess(SiloSettings settings, CancellationToken stop)
 
         _threads.Start();
         StartupGarbage.Release();
+        ExecutablePages.Release();
     }
 
     private void Report(NodeExit exit)
