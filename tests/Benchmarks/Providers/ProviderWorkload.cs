@@ -41,15 +41,15 @@ internal sealed class ProviderWorkload(ProviderSilos silos, CancellationToken ca
         }
     }
 
-    /// <summary>Writes the next grains' carts or texts, and returns the writes per second.</summary>
-    public async Task<double> RewriteAsync(int writes, bool isText)
+    /// <summary>Writes the next grains' carts or texts, and returns the time that this took.</summary>
+    public async Task<TimeSpan> RewriteAsync(int writes, bool isText)
     {
         var run = await CallEachAsync(writes, _ =>
         {
             var grain = Interlocked.Increment(ref _rewrites) % Grains;
             return isText ? silos.Grain(grain).WriteAsync() : silos.Cart(grain).WriteAsync();
         });
-        return run.Rate;
+        return run.Elapsed;
     }
 
     /// <summary>Measures writes after an equally long warm-up, so that snapshots and full collections count.</summary>

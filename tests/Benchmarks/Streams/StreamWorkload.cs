@@ -29,6 +29,7 @@ internal sealed class StreamWorkload
     private readonly ProviderSilos _silos;
     private readonly CancellationToken _cancellation;
     private int _published;
+    private int _nextStream;
 
     public StreamWorkload(ProviderSystem system, string connection, string home, CancellationToken cancellationToken)
     {
@@ -45,6 +46,24 @@ internal sealed class StreamWorkload
     {
         await _silos.StartAsync(_cancellation);
         await RunAsync(PublishAsync);
+    }
+
+    /// <summary>Publishes events to some streams in turn, and returns the time until the last delivery.</summary>
+    public Task<TimeSpan> PublishAsync(int events, int streams)
+    {
+        var left = events;
+        return RunAsync(async publisher =>
+        {
+            while (Interlocked.Decrement(ref left) >= 0)
+            {
+                while (_published - _deliveries.Count > MaxLead)
+                {
+                    await Task.Delay(PollInterval, _cancellation);
+                }
+
+                await PublishFromAsync(publisher, Interlocked.Increment(ref _nextStream) % streams);
+            }
+        });
     }
 
     /// <summary>Measures after a warm-up of twice the duration, during which the JIT compiler competes with the silos.</summary>
@@ -180,9 +199,11 @@ internal sealed class StreamWorkload
         return clock.Elapsed;
     }
 
-    private async Task PublishAsync(int stream)
+    private Task PublishAsync(int stream) => PublishFromAsync(publisher: stream, stream);
+
+    private async Task PublishFromAsync(int publisher, int stream)
     {
-        await _silos.ServicesOf(stream).GetRequiredKeyedService<IStreamProvider>(SubscriberGrain.Provider)
+        await _silos.ServicesOf(publisher).GetRequiredKeyedService<IStreamProvider>(SubscriberGrain.Provider)
             .GetStream<TimedEvent>(SubscriberGrain.Namespace, $"{stream}")
             .OnNextAsync(new(Stopwatch.GetTimestamp(), new byte[BodyBytes]));
         Interlocked.Increment(ref _published);
