@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Orleans.Doozer.Viewer.Api;
 
-// These records are the JSON bodies that http-api.md, http-feeds.md and Live/README.md document.
+// These records are the JSON bodies that http-api.md and Live/README.md document.
 internal sealed record ErrorInfo(string Code, string Message, long? Oldest = null, long? Revision = null);
 
 internal sealed record ErrorReply(ErrorInfo Error, FileInfoReply? Current = null, bool? Directory = null);
