@@ -32,20 +32,30 @@ internal static class ExecutablePages
     {
         var found = new List<(nuint, nuint)>();
         (nuint Start, nuint End)? candidate = null;
+        var isExamined = false;
         foreach (var line in mappings)
         {
             switch (line.Split(' ', 6, StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
             {
                 case [var range, "r--p" or "r-xp", _, _, _, var file] when file == path:
                     candidate = ParseRange(range);
+                    isExamined = false;
                     break;
-                case ["Anonymous:" or "Swap:", not "0", ..]:
+                case ["Anonymous:", "0", ..]:
+                    isExamined = true;
+                    break;
+
+                // An emulator reports 0 for everything, which proves nothing.
+                case ["Rss:", "0", ..] or ["Anonymous:" or "Swap:", not "0", ..]:
                     candidate = null;
                     break;
 
                 // This line ends each mapping.
-                case ["VmFlags:", ..] when candidate is { } unchanged:
+                case ["VmFlags:", ..] when isExamined && candidate is { } unchanged:
                     found.Add(unchanged);
+                    candidate = null;
+                    break;
+                case ["VmFlags:", ..]:
                     candidate = null;
                     break;
             }

@@ -119,6 +119,11 @@ internal sealed class StreamAdapter : IQueueAdapterFactory, IQueueAdapter, ICont
             return _services.GetRequiredKeyedService<SiloSurvey>(Name).OwnRole.ToString();
         }
 
+        if (arg is long delivery)
+        {
+            return _services.GetRequiredService<DeliveryTable>().CountHandledFollowers(delivery);
+        }
+
         // A client that starts together with the first silo must not publish before it can see that the provider encrypts.
         await _encryption.GetMarkerAsync().ConfigureAwait(false);
         return _store.Location;

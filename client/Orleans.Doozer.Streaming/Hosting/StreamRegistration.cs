@@ -85,6 +85,7 @@ internal sealed record StreamRegistration(string Name)
             provider.GetKeyedService<SiloSurvey>(name),
             provider.GetRequiredService<ILogger<StreamEncryption>>()));
         services.AddSingleton(new StreamRegistration(name));
+        services.TryAddSingleton<DeliveryTable>();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IIncomingGrainCallFilter, ReceiptFilter>());
         services.AddSingleton<IConfigurationValidator>(provider => new StreamSettingsValidator(provider, name, cluster));
     }

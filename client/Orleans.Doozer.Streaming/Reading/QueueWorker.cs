@@ -15,6 +15,7 @@ internal sealed class QueueWorker(IServiceProvider services, StreamStore store, 
         new(OrleansInternals.FindRecordStorage(services, store.Provider), store);
 
     private readonly SubscriberCaller _caller = new(services, store.Provider);
+    private readonly FollowerMonitor _monitor = new(services, store);
     private readonly SubscriberLocator _locator =
         new(services.GetRequiredService<IGrainFactory>(), services.GetRequiredService<IClusterMembershipService>(), store.Time);
 
@@ -64,7 +65,7 @@ internal sealed class QueueWorker(IServiceProvider services, StreamStore store, 
 
         try
         {
-            var answer = await _caller.DeliverAsync(call.Subscription, CopyFor(call, batch), log);
+            var answer = await DeliverAsync(call, batch);
             if (answer.Kind == AnswerKind.NoRoom)
             {
                 log.NoRoom(call.Stream, answer);
@@ -138,15 +139,17 @@ internal sealed class QueueWorker(IServiceProvider services, StreamStore store, 
         log.Dropped(drop.Stream);
     }
 
-    private DoozerStreamBatch CopyFor(Call call, DoozerStreamBatch batch)
+    private Task<Answer> DeliverAsync(Call call, DoozerStreamBatch batch)
     {
         var copy = Copy(batch, call.Number, call.Revision);
-        if (call.Followers.Count > 0 && _caller.TakesFollowers)
+        var subscriber = call.Subscription.Subscriber;
+        if (!call.HasOfferedFollowers || !_caller.TakesFollowers(subscriber))
         {
-            copy.Followers = [.. call.Followers.Select(each => Copy(each.Content, each.Number, each.Batch.Revision))];
+            return _caller.DeliverAsync(call.Subscription, copy, log);
         }
 
-        return copy;
+        copy.Followers = [.. call.Followers.Select(each => Copy(each.Content, each.Number, each.Batch.Revision))];
+        return _monitor.WaitAsync(_caller.DeliverAsync(call.Subscription, copy, log), subscriber, copy.Delivery);
 
         DoozerStreamBatch Copy(DoozerStreamBatch content, long number, Revision revision) =>
             content.CopyFor(store.Provider, _firstDelivery + number, revision, call.Subscription.IsImplicit);

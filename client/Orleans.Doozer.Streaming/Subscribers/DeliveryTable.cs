@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Orleans.Doozer.Streaming;
 
@@ -12,9 +13,13 @@ internal readonly record struct Receipt(object? Handshake, UnhandledEventsExcept
 }
 
 /// <summary>One run of a subscriber's handlers for a batch.</summary>
-internal sealed class HandlerRun(Task<Receipt> receipt)
+/// <param name="receipt">Its result.</param>
+/// <param name="startedAt">The timestamp at which its call began.</param>
+internal sealed class HandlerRun(Task<Receipt> receipt, long startedAt)
 {
     public Task<Receipt> Receipt => receipt;
+
+    public long StartedAt => startedAt;
 
     /// <summary>Gets or sets how many of the batch's followers the same call has handled so far.</summary>
     public int HandledFollowers { get; set; }
@@ -22,69 +27,72 @@ internal sealed class HandlerRun(Task<Receipt> receipt)
     public bool IsHandled => receipt is { IsCompletedSuccessfully: true, Result.IsHandled: true };
 }
 
-/// <summary>Keeps the deliveries for which a reader may still call, so that their handlers do not run again.</summary>
-internal sealed class DeliveryTable(TimeProvider time)
+/// <summary>Keeps the runs for which a reader may still call, so that their handlers do not run again.</summary>
+internal sealed class DeliveryTable([FromKeyedServices(DoozerClock.ServiceKey)] TimeProvider time)
 {
-    // The caller of a faster delivery has rarely timed out. Forgetting those keeps the table small.
-    private static readonly TimeSpan SlowTime = TimeSpan.FromSeconds(1);
+    /// <summary>The duration from which a call's runs are kept. The caller of a faster one has rarely stopped waiting.</summary>
+    public static readonly TimeSpan SlowTime = TimeSpan.FromSeconds(1);
 
     // This exceeds the reader's backoff and its next lookup.
     private static readonly TimeSpan Retention = TimeSpan.FromMinutes(2);
 
-    private readonly ConcurrentDictionary<(long Delivery, int FirstIndex), HandlerRun> _slow = [];
+    private readonly ConcurrentDictionary<(long Delivery, int FirstIndex), HandlerRun> _runs = [];
     private readonly ConcurrentDictionary<(long Delivery, int FirstIndex), HandlerRun> _unreported = [];
 
-    /// <summary>Returns the delivery whose result answers a call, or null if the handlers must run.</summary>
+    /// <summary>Returns the run whose result answers a call, or null if the handlers must run.</summary>
     public HandlerRun? Find(DoozerStreamBatch batch)
     {
-        if (_unreported.TryRemove(KeyOf(batch), out var delivery) || _slow.TryGetValue(KeyOf(batch), out delivery))
+        if (_unreported.TryRemove(KeyOf(batch), out var run) || _runs.TryGetValue(KeyOf(batch), out run))
         {
-            return delivery;
+            return run;
         }
 
         return null;
     }
 
-    /// <summary>Keeps a delivery while its call runs, and afterward if that call was slow and has not thrown.</summary>
-    public void KeepIfSlow(DoozerStreamBatch batch, HandlerRun delivery, Task call, long startedAt)
+    /// <summary>
+    /// Returns the handled followers of a slow call whose own batch is handled, or null for any other call. A follower that is
+    /// still running will be kept for its own call.
+    /// </summary>
+    public int? CountHandledFollowers(long delivery)
     {
-        if (!call.IsCompleted || time.GetElapsedTime(startedAt) >= SlowTime)
+        if (_runs.TryGetValue((delivery, 0), out var run) && run.IsHandled && IsSlow(run))
         {
-            KeepIfSlowAsync(KeyOf(batch), delivery, call, startedAt).Ignore();
+            return run.HandledFollowers;
+        }
+
+        return null;
+    }
+
+    public void Add(DoozerStreamBatch batch, HandlerRun run) => _runs[KeyOf(batch)] = run;
+
+    /// <summary>Forgets a run that has ended, unless its call was slow and a repetition would repeat its effects.</summary>
+    public void Complete(DoozerStreamBatch batch, HandlerRun run)
+    {
+        if (run.Receipt is { IsCompletedSuccessfully: true, Result.Handshake: null } && IsSlow(run))
+        {
+            ExpireAsync(_runs, KeyOf(batch), run).Ignore();
+        }
+        else
+        {
+            _runs.TryRemove(KeyOf(batch), out _);
         }
     }
 
     /// <summary>Keeps the failure of a follower for its own call, which reports it once.</summary>
-    public void KeepUnreported(DoozerStreamBatch batch, HandlerRun delivery)
+    public void KeepUnreported(DoozerStreamBatch batch, HandlerRun run)
     {
-        _unreported[KeyOf(batch)] = delivery;
-        ExpireAsync(KeyOf(batch), delivery).Ignore();
+        _unreported[KeyOf(batch)] = run;
+        ExpireAsync(_unreported, KeyOf(batch), run).Ignore();
     }
 
     private static (long, int) KeyOf(DoozerStreamBatch batch) => (batch.Delivery, batch.FirstIndex);
 
-    private async Task KeepIfSlowAsync((long, int) key, HandlerRun delivery, Task call, long startedAt)
-    {
-        _slow[key] = delivery;
-        try
-        {
-            // On the grain's scheduler, a failure is forgotten before its next call can begin.
-            await call.ConfigureAwait(true);
-            var receipt = await delivery.Receipt.ConfigureAwait(true);
-            if (receipt.Handshake is null && time.GetElapsedTime(startedAt) >= SlowTime)
-            {
-                await Task.Delay(Retention, time).ConfigureAwait(false);
-            }
-        }
-        finally
-        {
-            _slow.TryRemove(key, out _);
-        }
-    }
+    private bool IsSlow(HandlerRun run) => time.GetElapsedTime(run.StartedAt) >= SlowTime;
 
-    private async Task ExpireAsync((long, int) key, HandlerRun delivery)
+    private async Task ExpireAsync(ConcurrentDictionary<(long, int), HandlerRun> table, (long, int) key, HandlerRun run)
     {
         await Task.Delay(Retention, time).ConfigureAwait(false);
-        _unreported.TryRemove(new(key, delivery));
+        table.TryRemove(new(key, run));
     }
 }

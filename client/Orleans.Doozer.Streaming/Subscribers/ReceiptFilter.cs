@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
+using Orleans.Storage;
 
 #pragma warning disable CA2007 // The handler must run on its grain's scheduler.
 
@@ -27,8 +28,8 @@ internal sealed class ReceiptFilter(
     // The subscriber's other calls wait meanwhile.
     private static readonly TimeSpan FollowerTime = TimeSpan.FromMilliseconds(2);
 
-    private readonly DeliveryTable _deliveries = new(time);
-    private readonly Lazy<bool> _hasForeignFilter = new(() => CallFilters.WouldMissFollowers(services));
+    private readonly DeliveryTable _deliveries = services.GetRequiredService<DeliveryTable>();
+    private readonly Lazy<bool> _hasForeignFilter = new(() => CallFilters.HasForeign<IIncomingGrainCallFilter>(services));
 
     public Task Invoke(IIncomingGrainCallContext context) =>
         OrleansInternals.FindBatch(context) is { } batch ? ReceiveAsync(context, batch) : context.Invoke();
@@ -80,70 +81,83 @@ internal sealed class ReceiptFilter(
             return;
         }
 
-        if (_deliveries.Find(batch) is not { } delivery)
-        {
-            var startedAt = time.GetTimestamp();
-            delivery = new(HandleAsync(context, batch));
-            Task call = delivery.Receipt;
-            if (delivery.IsHandled && batch.Followers is not null && !HasFilterInTheWay(context))
-            {
-                call = HandleFollowersAsync(context, batch, delivery, startedAt);
-            }
-
-            _deliveries.KeepIfSlow(batch, delivery, call, startedAt);
-            await call;
-        }
-
-        var receipt = await delivery.Receipt;
+        var run = _deliveries.Find(batch) ?? await RunAsync(context, batch);
+        var receipt = await run.Receipt;
         if (receipt.Unhandled is { } unhandled)
         {
             throw unhandled;
         }
 
-        context.Result = delivery.HandledFollowers > 0 ? delivery.HandledFollowers : receipt.Handshake;
+        context.Result = run.HandledFollowers > 0 ? run.HandledFollowers : receipt.Handshake;
+    }
+
+    private async Task<HandlerRun> RunAsync(IIncomingGrainCallContext context, DoozerStreamBatch batch)
+    {
+        var startedAt = time.GetTimestamp();
+        var run = new HandlerRun(HandleAsync(context, batch), startedAt);
+        _deliveries.Add(batch, run);
+        try
+        {
+            if (run.IsHandled && batch.Followers is { } followers && !HasFilterInTheWay(context))
+            {
+                await HandleFollowersAsync(context, followers, run);
+            }
+
+            await run.Receipt;
+            return run;
+        }
+        finally
+        {
+            _deliveries.Complete(batch, run);
+        }
     }
 
     private bool HasFilterInTheWay(IIncomingGrainCallContext context) =>
         _hasForeignFilter.Value || context.TargetContext.GrainInstance is IIncomingGrainCallFilter;
 
     /// <summary>Continues a call while the handlers neither wait nor fail. Another call would cost more than they do.</summary>
-    private async Task HandleFollowersAsync(
-        IIncomingGrainCallContext context, DoozerStreamBatch batch, HandlerRun first, long startedAt)
+    private async Task HandleFollowersAsync(IIncomingGrainCallContext context, DoozerStreamBatch[] followers, HandlerRun first)
     {
-        var previous = first;
-        foreach (var follower in batch.Followers!)
+        var run = first;
+        foreach (var follower in followers)
         {
-            if ((await previous.Receipt).IsLast || time.GetElapsedTime(startedAt) >= FollowerTime)
+            if ((await run.Receipt).IsLast || time.GetElapsedTime(first.StartedAt) >= FollowerTime)
             {
                 return;
             }
 
             OrleansInternals.ReplaceBatch(context, follower);
-            previous = new(HandleAsync(context, follower));
-            if (!previous.IsHandled)
+            run = new(HandleAsync(context, follower), first.StartedAt);
+            var hasWaited = !run.Receipt.IsCompleted;
+            _deliveries.Add(follower, run);
+            await ((Task)run.Receipt)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            _deliveries.Complete(follower, run);
+            if (!run.IsHandled)
             {
-                await FinishFollowerAsync(follower, previous, first, startedAt);
+                Defer(context.TargetContext, follower, run);
                 return;
             }
 
             first.HandledFollowers++;
+            if (hasWaited)
+            {
+                return;
+            }
         }
     }
 
-    // A failure must leave through a call of its own batch, so that Orleans, other filters and the reader treat it as usual.
-    private async Task FinishFollowerAsync(DoozerStreamBatch follower, HandlerRun delivery, HandlerRun first, long startedAt)
+    /// <summary>Leaves a follower's failure to a call of its own, so that the reader attributes it to the right batch.</summary>
+    private void Defer(IGrainContext activation, DoozerStreamBatch follower, HandlerRun run)
     {
-        _deliveries.KeepIfSlow(follower, delivery, delivery.Receipt, startedAt);
-        await ((Task)delivery.Receipt)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        if (delivery.IsHandled)
+        // Orleans does this for an exception that leaves a call. The batch's own call then reaches a new activation.
+        if (run.Receipt.Exception?.InnerException is InconsistentStateException conflict)
         {
-            first.HandledFollowers++;
+            activation.Deactivate(new(DeactivationReasonCode.ApplicationError, conflict, conflict.Message));
+            return;
         }
-        else
-        {
-            _deliveries.KeepUnreported(follower, delivery);
-        }
+
+        _deliveries.KeepUnreported(follower, run);
     }
 
     private async Task<Receipt> HandleAsync(IIncomingGrainCallContext context, DoozerStreamBatch batch)

@@ -17,7 +17,7 @@ internal sealed class SubscribedNamespaces(IDoozerGrainStorage? records, StreamS
 {
     private static readonly TimeSpan Retention = TimeSpan.FromSeconds(10);
 
-    private readonly Dictionary<string, (Task<bool> Result, Revision Revision)> _dueChecks = [];
+    private readonly Dictionary<string, (Task<bool> Result, Revision? Revision)> _dueChecks = [];
 
     // An outdated "yes" only costs a grain call, but an outdated "no" would lose events.
     private readonly HashSet<string> _subscribed = [];
@@ -27,8 +27,8 @@ internal sealed class SubscribedNamespaces(IDoozerGrainStorage? records, StreamS
 
     /// <summary>Returns false only if a read that is at least as recent as a page has found no record.</summary>
     /// <param name="stream">The stream.</param>
-    /// <param name="revision">The revision of that page.</param>
-    public Task<bool> MayHaveSubscriptionsAsync(StreamId stream, Revision revision)
+    /// <param name="revision">The revision of that page, or null for a linearizable read.</param>
+    public Task<bool> MayHaveSubscriptionsAsync(StreamId stream, Revision? revision)
     {
         if (store.Time.GetElapsedTime(_clearedAt) > Retention)
         {
@@ -46,12 +46,15 @@ internal sealed class SubscribedNamespaces(IDoozerGrainStorage? records, StreamS
 
         if (!_dueChecks.TryGetValue(space, out var check))
         {
-            check.Result = CheckAsync(records, space);
+            check = (CheckAsync(records, space), revision);
         }
 
-        _dueChecks[space] = (check.Result, Revision.Max(check.Revision, revision));
+        _dueChecks[space] = (check.Result, Later(check.Revision, revision));
         return check.Result;
     }
+
+    private static Revision? Later(Revision? one, Revision? other) =>
+        one is null || other is null ? null : Revision.Max(one.Value, other.Value);
 
     private async Task<bool> CheckAsync(IDoozerGrainStorage storage, string space)
     {
@@ -59,7 +62,12 @@ internal sealed class SubscribedNamespaces(IDoozerGrainStorage? records, StreamS
         await Task.Yield();
         _dueChecks.Remove(space, out var check);
         using var scope = UnsampledScope.Start();
-        var read = _lastFoundEmpty.Contains(space) ? DoozerRead.AtLeast(check.Revision) : DoozerRead.Linearizable;
+        var read = DoozerRead.Linearizable;
+        if (check.Revision is { } revision && _lastFoundEmpty.Contains(space))
+        {
+            read = DoozerRead.AtLeast(revision);
+        }
+
         if (await storage.MayHaveStatesAsync($"{OrleansInternals.RendezvousGrain}/{store.Provider}/{space}/", read))
         {
             _subscribed.Add(space);

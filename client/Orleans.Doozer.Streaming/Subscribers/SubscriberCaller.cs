@@ -15,10 +15,14 @@ internal sealed class SubscriberCaller(IServiceProvider services, string provide
         services.GetRequiredService<OrleansInternals>().GetConsumerInterface(services);
 
     private readonly IStreamFilter? _filter = services.GetKeyedService<IStreamFilter>(provider);
-    private readonly bool _hasFilterInTheWay = CallFilters.WouldSeeCount(services);
+    private readonly bool _hasCallFilter = CallFilters.HasForeign<IOutgoingGrainCallFilter>(services);
 
-    /// <summary>Gets whether a call may have followers. A stream filter and a span each concern one batch.</summary>
-    public bool TakesFollowers => _filter is null && !_hasFilterInTheWay && !StreamTracing.IsEnabled;
+    /// <summary>
+    /// Determines whether a call may have followers. Filters and spans each concern one batch, and a client cannot be asked how
+    /// far a call has come.
+    /// </summary>
+    public bool TakesFollowers(GrainId subscriber) =>
+        _filter is null && !_hasCallFilter && !StreamTracing.IsEnabled && !subscriber.IsClient();
 
     /// <exception cref="Exception">The subscription of a client that has left could not be removed.</exception>
     public async Task<Answer> DeliverAsync(Subscription subscription, DoozerStreamBatch batch, ReaderLog log)

@@ -19,6 +19,7 @@ internal sealed partial class OldValueMover : IAsyncDisposable
     private const long MinRoomBytes = 1L << 30;
     private const int RoomDivisor = 16;
     private static readonly TimeSpan PassInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Pause = TimeSpan.FromMinutes(1);
 
     private readonly ReplicaHost _host;
@@ -98,7 +99,15 @@ internal sealed partial class OldValueMover : IAsyncDisposable
         }
     }
 
+    /// <summary>Closes the files. It does not wait for a disk that hangs, because the process frees them when it exits.</summary>
     public async ValueTask DisposeAsync()
+    {
+        var closing = CloseAsync();
+        closing.Ignore();
+        await closing.WaitAsync(CloseTimeout, _services.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task CloseAsync()
     {
         await _turn.WaitAsync().ConfigureAwait(false);
         try

@@ -149,15 +149,17 @@ internal sealed class StoreRequests(ReplicaHost host, StoreWatches watches, Repl
 
     public IAsyncEnumerable<byte[]> EncodeBackup(StoreView view, Glob glob, bool withVersions)
     {
-        var mover = host.OldValueMover;
-        return EncodeAsync(mover.Retain(), CancellationToken.None);
+        return EncodeAsync(host.OldValueMover.Retain(), CancellationToken.None);
 
         async IAsyncEnumerable<byte[]> EncodeAsync(Retention retention, [EnumeratorCancellation] CancellationToken stop)
         {
             using var retained = retention;
-            using var chunks = await mover.RunAsync(Start, stop).ConfigureAwait(false);
-            while (await mover.RunAsync(chunks.MoveNext, stop).ConfigureAwait(false))
+
+            // The encoder may read a scratch file. It takes no turn, so a hung read of another request does not delay it.
+            using var chunks = await BlockingWork.RunAsync(Start).ConfigureAwait(false);
+            while (await BlockingWork.RunAsync(chunks.MoveNext).ConfigureAwait(false))
             {
+                stop.ThrowIfCancellationRequested();
                 retention.Renew();
                 yield return chunks.Current;
             }

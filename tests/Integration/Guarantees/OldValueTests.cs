@@ -96,6 +96,21 @@ public sealed class OldValueTests : IAsyncLifetime
         Assert.Equal(ValueOf(0), (await waiting)!.Text);
     }
 
+    [Fact]
+    public async Task Node_ReadOfAnOldValueHangs_StillTakesABackupAndStops()
+    {
+        using var disk = new ManualResetEventSlim();
+        var hung = Host.OldValueMover.RunAsync(() => disk.Wait(TestTimes.Hang), CancellationToken.None);
+        var store = _cluster.Node(0).Store;
+
+        Assert.NotEmpty(await store.EncodeBackup(store.Current, Glob.Everything, withVersions: true).ToListAsync());
+        await _cluster.StopNodeAsync(0);
+
+        Assert.False(hung.IsCompleted);
+        disk.Set();
+        await hung;
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
+using Orleans.Storage;
 using Orleans.Streams;
 using static Orleans.Doozer.Streaming.Tests.StreamApplication;
 
@@ -16,30 +17,25 @@ public sealed class FollowerTests
 
     [Theory]
     [Trait(Tier.Name, Tier.Ci)]
-    [InlineData(1, false)]
-    [InlineData(2, true)]
-    public async Task Backlog_HandlersWaitThrowAndReject_SharesCallsAndTreatsEachBatchAsAlone(int seed, bool isClient)
+    [InlineData(1, 1)]
+    [InlineData(2, 3)]
+    public async Task Backlog_HandlersWaitThrowAndReject_SharesCallsAndTreatsEachBatchAsAlone(int seed, int nodes)
     {
-        var calls = 0;
+        var counter = new CallCounter();
         await using var application = new StreamApplication
         {
-            AddToSilo = silo => silo.AddOutgoingGrainCallFilter(context => Count(context, ref calls).Invoke())
-                .AddDoozerStreams(Provider),
+            AddToSilo = silo => silo.AddOutgoingGrainCallFilter(counter).AddDoozerStreams(Provider),
         };
-        await application.StartAsync();
+        await application.StartAsync(nodes);
         int[] odd = [.. Enumerable.Range(10, Events - 10)];
         new Random(seed).Shuffle(odd);
         int[] throwing = odd[..2];
         int[] throwingLater = odd[2..4];
         int[] rejected = odd[4..8];
         int[] waiting = odd[8..16];
-        var stream = application.StreamOf(Key, isClient ? Explicit : Implicit);
-        if (isClient)
-        {
-            await stream.SubscribeAsync(application.Inbox.ObserverOf(Key));
-        }
+        await application.Grain(Key).SubscribeAsync();
 
-        await DrainAsync(application, stream, async number =>
+        await DrainAsync(application, application.StreamOf(Key, Explicit), async number =>
         {
             if (waiting.Contains(number) || throwingLater.Contains(number))
             {
@@ -64,13 +60,46 @@ public sealed class FollowerTests
         var kept = failed.Select(file => DoozerStreamBatch.Parse(file, serializer).GetEvents<Numbered>().Single().Item1.Number);
         Assert.Equal(rejected.Order(), kept);
         Assert.Distinct(application.Inbox.Deliveries.Select(each => each.Token.SequenceNumber));
-        Assert.InRange(calls, 1, Events - 1);
+        Assert.InRange(counter.Calls.Count, 1, Events - 1);
     }
 
-    [Fact]
+    [Theory]
     [Trait(Tier.Name, Tier.Ci)]
-    public async Task Backlog_HandlerDeactivatesItsGrain_NextEventReachesANewActivation()
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task Backlog_OneHandlerHangs_OnlyItsBatchBlocksTheStreamAndNoneRepeats(int nodes)
     {
+        const int Hanging = 150;
+        var release = new TaskCompletionSource();
+        await using var application = new StreamApplication();
+        await application.StartAsync(nodes);
+        try
+        {
+            await DrainAsync(
+                application, application.StreamOf(Key), number => number == Hanging ? release.Task : Task.CompletedTask);
+
+            await application.UntilFilesAsync(queued: Events - Hanging);
+            await Wait.UntilAsync(
+                async () => await application.Store.WalkAsync($"{Root}/blocked/**").AnyAsync(
+                    record => record.Text.Contains($":{Hanging},", StringComparison.Ordinal)),
+                "the record has the hanging event");
+        }
+        finally
+        {
+            release.SetResult();
+        }
+
+        await application.UntilFilesAsync(queued: 0);
+        Assert.Equal(Enumerable.Range(0, Events), _runs);
+    }
+
+    [Theory]
+    [Trait(Tier.Name, Tier.Ci)]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Backlog_HandlerEndsItsActivation_NextCallReachesANewOne(bool hasConflict)
+    {
+        int[] last = [60, 121, 182];
         IGrainContextAccessor accessor = null!;
         await using var application = new StreamApplication
         {
@@ -81,27 +110,38 @@ public sealed class FollowerTests
             }),
         };
         await application.StartAsync();
-        var activations = new ConcurrentQueue<ActivationId>();
+        var ended = new ConcurrentQueue<ActivationId>();
+        var lateRuns = 0;
 
         await DrainAsync(application, application.StreamOf(Key), number =>
         {
-            activations.Enqueue(accessor.GrainContext.ActivationId);
-            if (number % 20 == 19)
+            var activation = accessor.GrainContext;
+            lateRuns += ended.Count(id => id == activation.ActivationId);
+            if (!last.Contains(number) || _runs.Count(run => run == number) > 1)
             {
-                accessor.GrainContext.Deactivate(new(DeactivationReasonCode.ApplicationRequested, "done"));
+                return Task.CompletedTask;
             }
 
+            ended.Enqueue(activation.ActivationId);
+            if (hasConflict)
+            {
+                throw new InconsistentStateException("stale");
+            }
+
+            activation.Deactivate(new(DeactivationReasonCode.ApplicationRequested, "done"));
             return Task.CompletedTask;
         });
 
         await application.UntilFilesAsync(queued: 0);
-        Assert.Equal(Enumerable.Repeat(20, Events / 20), activations.CountBy(id => id).Select(each => each.Value));
+        Assert.Equal(last.Length, ended.Count);
+        Assert.Equal(0, lateRuns);
     }
 
     [Theory]
     [Trait(Tier.Name, Tier.Ci)]
     [InlineData("incoming, before")]
     [InlineData("incoming, after")]
+    [InlineData("outgoing, before")]
     [InlineData("outgoing, after")]
     public async Task Backlog_ApplicationHasACallFilter_FilterSeesEachBatchAndItsResult(string place)
     {
@@ -112,6 +152,7 @@ public sealed class FollowerTests
             {
                 "incoming, before" => silo.AddIncomingGrainCallFilter(ObserveAsync).AddDoozerStreams(Provider),
                 "incoming, after" => silo.AddDoozerStreams(Provider).AddIncomingGrainCallFilter(ObserveAsync),
+                "outgoing, before" => silo.AddOutgoingGrainCallFilter(ObserveAsync).AddDoozerStreams(Provider),
                 _ => silo.AddDoozerStreams(Provider).AddOutgoingGrainCallFilter(ObserveAsync),
             },
         };
@@ -125,8 +166,12 @@ public sealed class FollowerTests
 
         async Task ObserveAsync(IGrainCallContext context)
         {
-            await Count(context, ref calls).Invoke();
-            Assert.True(OrleansInternals.FindBatch(context) is null || context.Result is null);
+            await context.Invoke();
+            if (OrleansInternals.FindBatch(context) is not null)
+            {
+                Assert.Null(context.Result);
+                Interlocked.Increment(ref calls);
+            }
         }
     }
 
@@ -134,7 +179,7 @@ public sealed class FollowerTests
     public void Table_FollowerHasFailed_AnswersOnlyItsNextCall()
     {
         var table = new DeliveryTable(new FakeTimeProvider());
-        var failure = new HandlerRun(Task.FromException<Receipt>(new InvalidOperationException()));
+        var failure = new HandlerRun(Task.FromException<Receipt>(new InvalidOperationException()), startedAt: 0);
 
         table.KeepUnreported(CreateBatch(delivery: 2), failure);
 
@@ -144,25 +189,18 @@ public sealed class FollowerTests
     }
 
     [Fact]
-    public void Table_FollowerHangs_AnswersARepeatedCallOfTheFirstBatchAtOnce()
+    public void Table_CallBecomesSlow_ReportsItsCountOnlyOnceItsRunningFollowerWillBeKept()
     {
         var time = new FakeTimeProvider();
         var table = new DeliveryTable(time);
-        var first = new HandlerRun(Task.FromResult<Receipt>(default)) { HandledFollowers = 3 };
+        table.Add(CreateBatch(delivery: 1), new(Task.FromResult<Receipt>(default), time.GetTimestamp()) { HandledFollowers = 3 });
+        table.Add(CreateBatch(delivery: 5), new(new TaskCompletionSource<Receipt>().Task, time.GetTimestamp()));
+        Assert.Null(table.CountHandledFollowers(delivery: 1));
 
-        table.KeepIfSlow(CreateBatch(delivery: 1), first, call: new TaskCompletionSource().Task, time.GetTimestamp());
+        time.Advance(DeliveryTable.SlowTime);
 
-        Assert.True(table.Find(CreateBatch(delivery: 1)) is { IsHandled: true, HandledFollowers: 3 });
-    }
-
-    private static IGrainCallContext Count(IGrainCallContext context, ref int calls)
-    {
-        if (OrleansInternals.FindBatch(context) is not null)
-        {
-            Interlocked.Increment(ref calls);
-        }
-
-        return context;
+        Assert.Equal(3, table.CountHandledFollowers(delivery: 1));
+        Assert.Null(table.CountHandledFollowers(delivery: 5));
     }
 
     private static DoozerStreamBatch CreateBatch(long delivery) =>
@@ -184,5 +222,21 @@ public sealed class FollowerTests
         }
 
         application.Inbox.Gate.SetResult();
+    }
+
+    /// <summary>Counts deliveries. By the name of its assembly, it passes for one of Doozer's own filters.</summary>
+    private sealed class CallCounter : IOutgoingGrainCallFilter
+    {
+        public ConcurrentQueue<DoozerStreamBatch> Calls { get; } = [];
+
+        public Task Invoke(IOutgoingGrainCallContext context)
+        {
+            if (OrleansInternals.FindBatch(context) is { } batch)
+            {
+                Calls.Enqueue(batch);
+            }
+
+            return context.Invoke();
+        }
     }
 }

@@ -430,6 +430,20 @@ public sealed class QueueStateTests
         Assert.Equal(DoozerRead.AtLeast(new(3)), _state.BeginRead(_now).Read);
     }
 
+    [Fact]
+    public void Lookup_FailsAtThePagesRevision_AsksForTheNewestOneNext()
+    {
+        Read(Next());
+        var lookup = Assert.IsType<Lookup>(Assert.Single(TakeDue()));
+        Assert.Equal(new Revision(_revision), lookup.Revision);
+
+        _state.OnLookupFailed(lookup, _now);
+        _now += TimeSpan.FromMinutes(1);
+        _state.Sweep(_now);
+
+        Assert.Null(Assert.Single(TakeDue().OfType<Lookup>()).Revision);
+    }
+
     [Theory]
     [InlineData("released")]
     [InlineData("retried")]

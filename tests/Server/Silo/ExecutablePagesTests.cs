@@ -25,6 +25,17 @@ public sealed class ExecutablePagesTests
         Assert.Equal([(0x1000u, 0x2000u), (0x3000u, 0xa000u)], ExecutablePages.FindUnchanged(mappings, Program));
     }
 
+    [Theory]
+    [InlineData("Rss:", "Rss: 0 kB")]
+    [InlineData("Anonymous:", "Size: 4 kB")]
+    public void Mappings_AnEmulatorDoesNotCountThePages_ListNothing(string counter, string replacement)
+    {
+        var mappings = Describe("1000-2000", "r--p", Program, anonymous: 0, swapped: 0)
+            .Select(line => line.StartsWith(counter, StringComparison.Ordinal) ? replacement : line);
+
+        Assert.Empty(ExecutablePages.FindUnchanged(mappings, Program));
+    }
+
     private static string[] Describe(string range, string access, string file, int anonymous, int swapped) =>
     [
         $"{range} {access} 00000000 fe:00 4711                       {file}",

@@ -12,8 +12,8 @@ internal sealed class ActiveStream(StreamId id)
     /// <summary>Gets or sets whether a lookup is due or in flight. One at a time keeps the batches in order.</summary>
     public bool IsLookingUp { get; set; }
 
-    /// <summary>Gets or sets the revision of the last page with one of its batches.</summary>
-    public Revision Revision { get; set; }
+    /// <summary>Gets or sets the revision of the last page with one of its batches, or null if that may be void.</summary>
+    public Revision? Revision { get; set; }
 
     public int FailedLookups { get; set; }
 

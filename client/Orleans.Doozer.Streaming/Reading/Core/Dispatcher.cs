@@ -116,6 +116,9 @@ internal sealed class Dispatcher(RetryPolicy policy, BatchCache cache, Action<Pe
         var stream = _streams[lookup.Stream];
         _pausedLookups.Enqueue(stream, now + policy.Backoff(stream.FailedLookups));
         stream.FailedLookups++;
+
+        // The store may have been replaced by one that lacks this revision.
+        stream.Revision = null;
     }
 
     public void OnAnswered(Call call, Answer answer, TimeSpan now)
@@ -240,10 +243,13 @@ internal sealed class Dispatcher(RetryPolicy policy, BatchCache cache, Action<Pe
 
         lane.State = LaneState.Calling;
         lane.OnCalled(now);
+        var followers = lane.ChooseFollowers();
+        lane.HasOfferedFollowers |= followers.Count > 0;
         var call = new Call(lane, lane.Subscription, batch.Path, batch.Content, lane.CallNumber)
         {
             Revision = batch.Revision,
-            Followers = lane.ChooseFollowers(),
+            Followers = followers,
+            HasOfferedFollowers = lane.HasOfferedFollowers,
         };
         cache.OnCalled(call);
         return call;

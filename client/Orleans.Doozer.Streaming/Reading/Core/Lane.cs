@@ -88,6 +88,9 @@ internal sealed class Lane(StreamId stream, Subscription subscription, RetryPoli
     /// <summary>Gets or sets whether the time of all attempts has passed in the wait for a subscriber without progress.</summary>
     public bool IsLastCall { get; set; }
 
+    /// <summary>Gets or sets whether a call of the first batch has had followers.</summary>
+    public bool HasOfferedFollowers { get; set; }
+
     public int FailedAttempts { get; private set; }
 
     /// <summary>Gets the time at which a pause ends.</summary>
@@ -142,6 +145,7 @@ internal sealed class Lane(StreamId stream, Subscription subscription, RetryPoli
     {
         Turn = null;
         HasWaited = false;
+        HasOfferedFollowers = false;
         _chargedSince = null;
         _excuses = 0;
         _offeredAt = null;

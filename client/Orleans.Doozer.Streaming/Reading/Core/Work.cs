@@ -6,8 +6,8 @@ internal abstract record Work;
 /// <summary>Finds the current subscriptions of a stream.</summary>
 /// <param name="Stream">The stream.</param>
 /// <param name="Batches">The number of its batches that were read before the lookup began, and await its result.</param>
-/// <param name="Revision">The revision of the last page with one of its batches. The result must not be older.</param>
-internal sealed record Lookup(StreamId Stream, int Batches, Revision Revision) : Work;
+/// <param name="Revision">The oldest revision that the result may have, or null if it must be the newest.</param>
+internal sealed record Lookup(StreamId Stream, int Batches, Revision? Revision) : Work;
 
 /// <summary>Delivers a batch to one subscription.</summary>
 /// <param name="Lane">The lane that gets the answer.</param>
@@ -24,6 +24,9 @@ internal sealed record Call(Lane Lane, Subscription Subscription, string Path, D
 
     /// <summary>Gets the lane's next batches, which the subscriber may handle in the same call.</summary>
     public IReadOnlyList<Follower> Followers { get; init; } = [];
+
+    /// <summary>Gets whether this call has followers, or repeats one that had them and may still be running.</summary>
+    public bool HasOfferedFollowers { get; init; }
 }
 
 /// <summary>A batch that accompanies the call of an earlier one.</summary>

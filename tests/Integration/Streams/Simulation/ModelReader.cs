@@ -166,7 +166,8 @@ internal sealed class ModelReader(StreamWorld world)
     private List<Subscription> Find(Lookup lookup)
     {
         var stream = lookup.Stream;
-        var replica = world.Random.Next(2) == 0 ? lookup.Revision.Value : world.Store.Revision;
+        var replica = world.Random.Next(2) == 0 ? lookup.Revision?.Value : null;
+        replica ??= world.Store.Revision;
         if (world.Bug == StreamBug.LookupIsOlderThanItsPage)
         {
             replica -= 10;
@@ -200,11 +201,12 @@ internal sealed class ModelReader(StreamWorld world)
         }
 
         var subscriber = world.Subscribers.Single(each => each.Subscription.Key == call.Subscription.Key);
-        if (!_unreported.Remove(call.Number, out var answer))
+        if (_unreported.Remove(call.Number, out var answer))
         {
-            answer = subscriber.Receive(StreamWorld.NumberOf(call.Path));
+            return answer;
         }
 
+        answer = subscriber.Receive(StreamWorld.NumberOf(call.Path));
         if (answer.Kind == AnswerKind.Handled)
         {
             answer = answer with { Followers = DeliverFollowers(call, subscriber) };
@@ -224,7 +226,9 @@ internal sealed class ModelReader(StreamWorld world)
         foreach (var follower in call.Followers.Take(world.Random.Next(call.Followers.Count + 1)))
         {
             var answer = subscriber.Receive(StreamWorld.NumberOf(follower.Batch.Path));
-            if (answer.Kind != AnswerKind.Handled)
+
+            // The reader may learn the count while this follower is still running.
+            if (answer.Kind != AnswerKind.Handled || world.Random.Next(10) == 0)
             {
                 _unreported[follower.Number] = answer;
                 break;
