@@ -6,9 +6,6 @@ internal interface IDoozerGrainStorage
     /// <summary>Returns false only if a read finds no state of a grain whose ID has a prefix.</summary>
     Task<bool> MayHaveStatesAsync(string grainPrefix, DoozerRead read);
 
-    /// <summary>Reads at least the states of the grains whose ID has a prefix. They may change meanwhile.</summary>
-    IAsyncEnumerable<T> ScanAsync<T>(string grainPrefix, CancellationToken cancellationToken);
-
     /// <summary>Returns the path of a state's file.</summary>
     string PathOf(GrainId grain, string stateName);
 

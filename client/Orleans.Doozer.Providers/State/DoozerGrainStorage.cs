@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Serialization;
 using Orleans.Serialization.Serializers;
@@ -12,8 +11,6 @@ internal sealed class DoozerGrainStorage(
     IDoozer doozer, StateFiles files, IGrainStorageSerializer serializer, IActivatorProvider activators, TimeProvider time)
     : IGrainStorage, IDoozerGrainStorage
 {
-    private const int ScanPageFiles = 500;
-
     private readonly StateTombstones _tombstones = new(doozer, $"cleared state in {files.Root}", time);
     private readonly ConcurrentDictionary<Type, bool> _readableTypes = [];
 
@@ -61,22 +58,6 @@ internal sealed class DoozerGrainStorage(
         }
 
         return false;
-    }
-
-    public async IAsyncEnumerable<T> ScanAsync<T>(
-        string grainPrefix, [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        foreach (var glob in files.GlobsOf(grainPrefix))
-        {
-            await foreach (var file in ReadPagesAsync(glob, cancellationToken).ConfigureAwait(false))
-            {
-                if (!OrleansFiles.IsLeftByClear(file.Path, file.Value.Span)
-                    && serializer.Deserialize<T>(Codec.Decode(file.Path, file.Value)) is { } state)
-                {
-                    yield return state;
-                }
-            }
-        }
     }
 
     /// <summary>Determines whether states may be compressed. The size of compressed ciphertext can reveal a secret.</summary>
@@ -222,24 +203,6 @@ internal sealed class DoozerGrainStorage(
 
         // The state comes last, because its ETag is the revision of the transaction's last change.
         return new(conditions, [new(WriteKind.Set, names.Path, names.Value), state], []);
-    }
-
-    // A walk needs the history of its first revision, which a long scan outlasts.
-    private async IAsyncEnumerable<DoozerEntry> ReadPagesAsync(
-        string glob, [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        string? after = null;
-        DoozerPage page;
-        do
-        {
-            page = await doozer.ReadPageAsync(glob, after, ScanPageFiles, default, cancellationToken).ConfigureAwait(false);
-            foreach (var file in page.Entries)
-            {
-                after = file.Path;
-                yield return file;
-            }
-        }
-        while (page.HasMore);
     }
 
     private async Task StoreAsync<T>(

@@ -1,5 +1,4 @@
 using System.Reflection;
-using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Metadata;
 using Orleans.Providers;
@@ -33,10 +32,6 @@ internal sealed class OrleansInternals
     private readonly MethodInvoker _pubSub;
     private readonly Type _siloControl;
     private readonly MethodInvoker _sendCommand;
-    private readonly Type _state;
-    private readonly PropertyInfo _producers;
-    private readonly FieldInfo _producerStream;
-    private readonly FieldInfo _producerId;
 
     /// <exception cref="MissingMemberException">Orleans lacks a type or member.</exception>
     public OrleansInternals(Assembly streaming, Assembly core)
@@ -64,12 +59,6 @@ internal sealed class OrleansInternals
             _siloControl, "SendControlCommandToProvider", typeof(Task<object>),
             typeof(string), typeof(int), typeof(object), typeof(CancellationToken));
         _sendCommand = MethodInvoker.Create(sendCommand.MakeGenericMethod(typeof(PersistentStreamProvider)));
-
-        _state = FindType(streaming, "Orleans.Streams.PubSubGrainState");
-        _producers = _state.GetProperty("Producers") ?? throw new MissingMemberException(_state.FullName, "Producers");
-        var producer = FindType(streaming, "Orleans.Streams.PubSubPublisherState");
-        _producerStream = FindField(producer, "Stream");
-        _producerId = FindField(producer, "Producer");
     }
 
     public static OrleansInternals Create() => new(typeof(IBatchContainer).Assembly, typeof(IManagementGrain).Assembly);
@@ -146,25 +135,8 @@ internal sealed class OrleansInternals
         return (Task<object?>)_sendCommand.Invoke(control, provider, command, argument, NoCancellation)!;
     }
 
-    /// <summary>Lists the producers in the subscription records of a provider.</summary>
-    public async IAsyncEnumerable<(QualifiedStreamId Stream, GrainId Producer)> ListProducersAsync(
-        IDoozerGrainStorage storage, string provider, [EnumeratorCancellation] CancellationToken token)
-    {
-        var scan = typeof(IDoozerGrainStorage).GetMethod(nameof(storage.ScanAsync))!.MakeGenericMethod(_state);
-        await foreach (var state in (IAsyncEnumerable<object>)scan.Invoke(storage, [$"{RendezvousGrain}/{provider}/", token])!)
-        {
-            foreach (var producer in (IEnumerable<object>)_producers.GetValue(state)!)
-            {
-                yield return ((QualifiedStreamId)_producerStream.GetValue(producer)!, (GrainId)_producerId.GetValue(producer)!);
-            }
-        }
-    }
-
     private static Type FindType(Assembly assembly, string name) =>
         assembly.GetType(name) ?? throw new MissingMemberException($"Type '{name}' not found.");
-
-    private static FieldInfo FindField(Type type, string name) =>
-        type.GetField(name) ?? throw new MissingMemberException(type.FullName, name);
 
     private static MethodInfo FindMethod(Type type, string name, Type result, params Type[] parameters)
     {

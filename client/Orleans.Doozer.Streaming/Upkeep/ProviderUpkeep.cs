@@ -12,11 +12,7 @@ internal sealed partial class ProviderUpkeep(IServiceProvider services, string p
     // Marks arrive as fast as events, and take room from them.
     private static readonly TimeSpan BusyInterval = TimeSpan.FromSeconds(1);
 
-    // Subscription records can be many, so one that cannot be read must not have all of them scanned every few seconds.
-    private static readonly TimeSpan CleanupRetryInterval = TimeSpan.FromMinutes(1);
-
     private readonly CancellationTokenSource _stopping = new();
-    private bool _hasCleanedProducers;
 
     private StreamStore Store => services.GetRequiredKeyedService<StreamStore>(provider);
 
@@ -36,7 +32,6 @@ internal sealed partial class ProviderUpkeep(IServiceProvider services, string p
         Repeat("update its encryption", () => encryption.UpdateMarkerAsync(Survey.GetRoles(), _stopping.Token), Interval);
         Repeat("delete the records of removed events", CleanReasonsAsync, Interval);
         Repeat("delete the marks of delivered events", CleanMarksAsync, Interval);
-        Repeat("remove the producers of earlier releases from PubSubStore", CleanProducersAsync, CleanupRetryInterval);
         Repeat("move its delayed events to their queues", MoveDelayedAsync, BusyInterval);
         return Task.CompletedTask;
     }
@@ -59,20 +54,6 @@ internal sealed partial class ProviderUpkeep(IServiceProvider services, string p
             && await new MarkCleanup(Store.Client, Store.Files).RunAsync(_stopping.Token).ConfigureAwait(false))
         {
             await Task.Delay(BusyInterval, Store.Time, _stopping.Token).ConfigureAwait(false);
-        }
-    }
-
-    private async Task CleanProducersAsync()
-    {
-        var roles = Survey.GetRoles();
-        if (roles.HasEarlierReader)
-        {
-            _hasCleanedProducers = false;
-        }
-        else if (!_hasCleanedProducers && roles.IsCleaner(Survey.Self))
-        {
-            await ProducerCleanup.RunAsync(services, provider, Survey, _stopping.Token).ConfigureAwait(false);
-            _hasCleanedProducers = true;
         }
     }
 

@@ -42,7 +42,5 @@ internal sealed class SiloRoles(IReadOnlyDictionary<SiloAddress, SiloRole> roles
     /// <summary>Determines whether a silo does the provider's cleanup, which one silo suffices for.</summary>
     public bool IsCleaner(SiloAddress silo) => IsComplete && !HasEarlierReader && silo.Equals(Readers.Min());
 
-    public bool IsActive(SiloAddress silo) => roles.ContainsKey(silo);
-
     private bool Has(SiloRole role) => roles.Values.Contains(role);
 }

@@ -28,9 +28,6 @@ internal sealed class MovedStorage(IGrainStorage doozer, CopyGate gate)
     public Task<bool> MayHaveStatesAsync(string grainPrefix, DoozerRead read) =>
         gate.IsOpen ? ((IDoozerGrainStorage)doozer).MayHaveStatesAsync(grainPrefix, read) : Task.FromResult(true);
 
-    public IAsyncEnumerable<T> ScanAsync<T>(string grainPrefix, CancellationToken cancellationToken) =>
-        ((IDoozerGrainStorage)doozer).ScanAsync<T>(grainPrefix, cancellationToken);
-
     public string PathOf(GrainId grain, string stateName) => ((IDoozerGrainStorage)doozer).PathOf(grain, stateName);
 
     public void Attach(IGrainContext activation, string stateName, IJointState state) =>

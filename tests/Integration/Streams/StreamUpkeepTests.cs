@@ -81,30 +81,6 @@ public sealed class StreamUpkeepTests
     }
 
     [Fact]
-    public async Task Records_OfDepartedProducers_AreRemovedAndSubscriptionsStay()
-    {
-        await using var application = new StreamApplication { Configure = options => options.OnDisk = true };
-        await application.StartAsync();
-        var services = application.Cluster.Node(0).Services;
-        var pubSub = services.GetRequiredService<OrleansInternals>().GetPubSub(services, StreamPubSubType.ExplicitGrainBasedOnly);
-        var agent = SystemTargetGrainId.Create(
-            SystemTargetGrainId.CreateGrainType("agent"), services.GetRequiredService<ILocalSiloDetails>().SiloAddress);
-        await application.Grain("kept").SubscribeAsync();
-        foreach (var key in (string[])["kept", "order/1", new('k', 500)])
-        {
-            await pubSub.RegisterProducer(new(Provider, StreamId.Create(Explicit, key)), agent.GrainId);
-        }
-
-        await application.Cluster.RestartNodeAsync(0);
-
-        await Wait.UntilAsync(
-            async () => await application.ListSubscriptionRecordsAsync() is [var kept] && !kept.Text.Contains("agent"),
-            "only the subscription remains");
-        await application.StreamOf("kept", Explicit, application.Cluster.Node(0).Services).OnNextAsync(new(0));
-        await application.Inbox.ExpectAsync("kept", 0);
-    }
-
-    [Fact]
     public async Task Silos_LackTheProvider_HoldNoQueue()
     {
         var silos = 0;
