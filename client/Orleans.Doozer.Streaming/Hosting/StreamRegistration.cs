@@ -82,7 +82,6 @@ internal sealed record StreamRegistration(string Name)
         services.AddKeyedSingleton(name, (provider, _) => new StreamStore(provider, name, cluster));
         services.AddKeyedSingleton(name, (provider, _) => new StreamEncryption(
             provider.GetRequiredKeyedService<StreamStore>(name),
-            provider.GetKeyedService<SiloSurvey>(name),
             provider.GetRequiredService<ILogger<StreamEncryption>>()));
         services.AddSingleton(new StreamRegistration(name));
         services.TryAddSingleton<DeliveryTable>();

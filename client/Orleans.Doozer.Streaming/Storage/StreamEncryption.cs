@@ -15,9 +15,8 @@ internal sealed record EncryptionMarker(Revision Revision, string? KeyId)
 /// a client needs no setting, and follows a change at once. The file is encrypted itself, which proves a publisher's keys.
 /// </summary>
 /// <param name="store">The provider's store.</param>
-/// <param name="survey">The silos, or null in an Orleans client.</param>
 /// <param name="logger">The log.</param>
-internal sealed partial class StreamEncryption(StreamStore store, SiloSurvey? survey, ILogger logger)
+internal sealed partial class StreamEncryption(StreamStore store, ILogger logger)
 {
     /// <summary>The tries of a publication. The file rarely changes, so more would indicate a fault.</summary>
     public const int MaxTries = 5;
@@ -26,7 +25,6 @@ internal sealed partial class StreamEncryption(StreamStore store, SiloSurvey? su
 
     private readonly Lock _lock = new();
     private Task<EncryptionMarker>? _marker = store.Keys.Encrypts ? null : Task.FromResult(EncryptionMarker.Missing);
-    private bool _hasWarned;
 
     private ValueCodec Codec => store.Keys.Codec;
 
@@ -80,19 +78,13 @@ internal sealed partial class StreamEncryption(StreamStore store, SiloSurvey? su
     public async Task UpdateMarkerAsync(SiloRoles roles, CancellationToken cancellationToken)
     {
         var marker = await store.Client.GetAsync(Path, default, cancellationToken).ConfigureAwait(false);
-        if (marker is not null && roles.ForbidEncryption && (roles.HasEarlierReader || IsTurnedOff(marker)))
+        if (marker is not null && roles.ForbidEncryption && IsTurnedOff(marker))
         {
             await store.Client.If(Path).IsAt(marker.Revision).Delete(Path).CommitAsync(cancellationToken).ConfigureAwait(false);
         }
-        else if (store.Keys.Encrypts && roles.IsComplete && !roles.HasEarlierReader && NeedsWrite(marker))
+        else if (store.Keys.Encrypts && roles.IsComplete && NeedsWrite(marker))
         {
             await WriteAsync(marker?.Revision ?? Revision.Missing, cancellationToken).ConfigureAwait(false);
-        }
-
-        if (store.Keys.Encrypts && roles.HasEarlierReader && !_hasWarned)
-        {
-            _hasWarned = true;
-            LogDeferred(logger, store.Provider);
         }
     }
 
@@ -128,7 +120,7 @@ internal sealed partial class StreamEncryption(StreamStore store, SiloSurvey? su
     {
         using var scope = UnsampledScope.Start();
         var marker = await store.Client.GetAsync(Path).ConfigureAwait(false);
-        while (marker is null && store.Keys.Encrypts && !await survey!.HasEarlierReaderAsync().ConfigureAwait(false))
+        while (marker is null && store.Keys.Encrypts)
         {
             await WriteAsync(Revision.Missing, CancellationToken.None).ConfigureAwait(false);
             marker = await store.Client.GetAsync(Path).ConfigureAwait(false);
@@ -160,9 +152,4 @@ internal sealed partial class StreamEncryption(StreamStore store, SiloSurvey? su
 
     [LoggerMessage(1, LogLevel.Information, "The stream provider '{Provider}' encrypts its events with the key {Key}")]
     private static partial void LogEncrypting(ILogger logger, string provider, string key);
-
-    [LoggerMessage(2, LogLevel.Warning,
-        "The stream provider '{Provider}' does not encrypt its events yet, because a silo of an earlier release could not read "
-        + "them. Upgrade all silos.")]
-    private static partial void LogDeferred(ILogger logger, string provider);
 }

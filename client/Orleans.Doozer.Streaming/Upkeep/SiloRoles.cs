@@ -9,9 +9,6 @@ internal enum SiloRole
     /// <summary>The silo lacks the provider.</summary>
     None,
 
-    /// <summary>The silo has a release that cannot decrypt events, and registers as a producer of each stream.</summary>
-    EarlierReader,
-
     Reader,
 
     EncryptingReader,
@@ -22,15 +19,13 @@ internal sealed class SiloRoles(IReadOnlyDictionary<SiloAddress, SiloRole> roles
 {
     public bool IsComplete => !Has(SiloRole.Unknown);
 
-    public bool HasEarlierReader => Has(SiloRole.EarlierReader);
-
-    /// <summary>Gets whether encryption must end, because a silo cannot read it or no silo wants it.</summary>
-    public bool ForbidEncryption => HasEarlierReader || (IsComplete && !Has(SiloRole.EncryptingReader));
+    /// <summary>Gets whether no silo wants encryption.</summary>
+    public bool ForbidEncryption => IsComplete && !Has(SiloRole.EncryptingReader);
 
     /// <summary>
-    /// Gets whether Orleans' ring assigns the queues. It includes silos that lack the provider, but earlier readers follow it.
+    /// Gets whether Orleans' ring assigns the queues, as in Preview 13. The ring includes silos that lack the provider.
     /// </summary>
-    public bool UsesRing => HasEarlierReader || !Has(SiloRole.None);
+    public bool UsesRing => !Has(SiloRole.None);
 
     private IEnumerable<SiloAddress> Readers =>
         roles.Where(static each => each.Value != SiloRole.None).Select(static each => each.Key);
@@ -40,7 +35,7 @@ internal sealed class SiloRoles(IReadOnlyDictionary<SiloAddress, SiloRole> roles
         Readers.MaxBy(silo => StableHash.ComputeHash($"{queue} {silo.ToParsableString()}"));
 
     /// <summary>Determines whether a silo does the provider's cleanup, which one silo suffices for.</summary>
-    public bool IsCleaner(SiloAddress silo) => IsComplete && !HasEarlierReader && silo.Equals(Readers.Min());
+    public bool IsCleaner(SiloAddress silo) => IsComplete && silo.Equals(Readers.Min());
 
     private bool Has(SiloRole role) => roles.Values.Contains(role);
 }

@@ -11,7 +11,6 @@ internal sealed partial class SiloSurvey(IServiceProvider services, StreamStore 
     public const string Question = "role";
 
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
     private readonly IClusterMembershipService _membership = services.GetRequiredService<IClusterMembershipService>();
     private readonly ILogger _logger = services.GetRequiredService<ILogger<SiloSurvey>>();
@@ -45,27 +44,6 @@ internal sealed partial class SiloSurvey(IServiceProvider services, StreamStore 
         }
 
         return new(roles);
-    }
-
-    /// <summary>Waits until it is known whether an active silo is an earlier reader.</summary>
-    /// <exception cref="DoozerUnavailableException">A silo did not answer.</exception>
-    public async Task<bool> HasEarlierReaderAsync()
-    {
-        var startedAt = store.Time.GetTimestamp();
-        while (store.Time.GetElapsedTime(startedAt) < MaxWait)
-        {
-            var roles = GetRoles();
-            if (roles.IsComplete || roles.HasEarlierReader)
-            {
-                return roles.HasEarlierReader;
-            }
-
-            await Task.Delay(RetryPause, store.Time, _disposed.Token).ConfigureAwait(false);
-        }
-
-        throw new DoozerUnavailableException(
-            "the events were not published: an active silo did not report whether it can read encrypted events; try again after "
-            + "Orleans has removed the silos that do not answer");
     }
 
     // The source has no timer to release, and the loops that it cancels still read its token.
@@ -107,7 +85,7 @@ internal sealed partial class SiloSurvey(IServiceProvider services, StreamStore 
             var answer = await services.GetRequiredService<OrleansInternals>().SendCommandAsync(
                 services.GetRequiredService<IGrainFactory>(), silo, store.Provider, ClientLocationCheck.Command, Question)
                 .ConfigureAwait(false);
-            return Enum.TryParse(answer as string, out SiloRole role) ? role : SiloRole.EarlierReader;
+            return Enum.TryParse(answer as string, out SiloRole role) ? role : SiloRole.Reader;
         }
         catch (Exception exception) when (exception is ArgumentException || exception.GetType() == typeof(OrleansException))
         {

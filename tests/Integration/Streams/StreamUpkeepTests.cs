@@ -108,7 +108,6 @@ public sealed class StreamUpkeepTests
     [InlineData("Reader Reader", "ring forbids cleans")]
     [InlineData("Reader EncryptingReader None", "cleans")]
     [InlineData("Reader Unknown", "ring")]
-    [InlineData("EncryptingReader EarlierReader None", "ring forbids")]
     public void Roles_OfTheActiveSilos_DecideAssignmentEncryptionAndCleanup(string names, string expected)
     {
         var silos = names.Split(' ').Index().ToDictionary(
