@@ -45,7 +45,7 @@ public sealed class DoozerStreamBatch : IBatchContainer
     /// <summary>Gets the token, whose sequence number is the revision at which the batch was queued.</summary>
     public StreamSequenceToken SequenceToken => new EventSequenceTokenV2(_revision);
 
-    /// <summary>Gets the ID that all calls with this batch to one subscription share, or 0 if no receipt is due.</summary>
+    /// <summary>Gets the ID that all calls with this batch to one subscription share.</summary>
     [Id(4)]
     internal long Delivery { get; private init; }
 
@@ -57,7 +57,7 @@ public sealed class DoozerStreamBatch : IBatchContainer
     [Id(6)]
     internal bool IsImplicit { get; private init; }
 
-    /// <summary>Gets or sets the path of the batch's file. The readers of earlier releases do not send it.</summary>
+    /// <summary>Gets or sets the path of the batch's file.</summary>
     [Id(7)]
     internal string? Path { get; set; }
 

@@ -13,8 +13,8 @@ internal static class CurrentBatch
     /// <summary>Sets the batch for the rest of the calling asynchronous method.</summary>
     public static void Set(DoozerStreamBatch batch)
     {
-        Current.Value = new(batch.Provider, batch.Path, new(batch.FileRevision), batch.Revision.Value);
-        HandlerRoom.Enter(batch.Path);
+        Current.Value = new(batch.Provider!, batch.Path!, new(batch.FileRevision), batch.Revision.Value);
+        HandlerRoom.Enter(batch.Path!);
     }
 
     /// <summary>Returns the provider and the place of the event with a token.</summary>
@@ -27,15 +27,8 @@ internal static class CurrentBatch
                 + "Call WriteStateOnceAsync in the event's handler, with the token that it has received.");
         }
 
-        if (origin is not { Provider: { } provider, Path: { } path })
-        {
-            throw new InvalidOperationException(
-                "Nothing was written, because a silo of an earlier release has delivered the event. Upgrade all silos; the "
-                + "delivery is repeated meanwhile.");
-        }
-
-        return (provider, new(path, origin.Revision, token.EventIndex));
+        return (origin.Provider, new(origin.Path, origin.Revision, token.EventIndex));
     }
 
-    private sealed record Origin(string? Provider, string? Path, Revision Revision, long SequenceNumber);
+    private sealed record Origin(string Provider, string Path, Revision Revision, long SequenceNumber);
 }

@@ -8,13 +8,7 @@ namespace Orleans.Doozer.Streaming;
 internal static class HandlerRoom
 {
     /// <summary>Names the batch in the request context, which also reaches the grains that the handler calls.</summary>
-    public static void Enter(string? batch)
-    {
-        if (batch is not null)
-        {
-            RequestContext.Set(StreamFiles.HandledBatchKey, batch);
-        }
-    }
+    public static void Enter(string batch) => RequestContext.Set(StreamFiles.HandledBatchKey, batch);
 
     /// <summary>Removes the handler's batch from an exported request context, so that it is not stored, and returns it.</summary>
     public static string? TakeBatch(Dictionary<string, object>? context) =>

@@ -73,14 +73,6 @@ internal sealed class ReceiptFilter(
 
     private async Task ReceiveAsync(IIncomingGrainCallContext context, DoozerStreamBatch batch)
     {
-        // Without an ID, the caller expects no receipt.
-        if (batch.Delivery == 0)
-        {
-            CurrentBatch.Set(batch);
-            await InvokeAsync(context, batch);
-            return;
-        }
-
         var run = _deliveries.Find(batch) ?? await RunAsync(context, batch);
         var receipt = await run.Receipt;
         if (receipt.Unhandled is { } unhandled)
