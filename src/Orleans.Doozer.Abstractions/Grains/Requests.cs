@@ -181,9 +181,7 @@ public sealed record RouteReply(
     [Id(3)]
     public bool SupportsAdd { get; init; }
 
-    /// <summary>Gets whether the grain that replied implements <see cref="IStoreWatchGrain"/>. Preview 12 reads it.</summary>
-    [Id(4)]
-    internal bool ServesWatches { get; init; }
+    // The ID 4 is reserved, because the nodes of Preview 13 send a Boolean with it.
 
     /// <summary>Gets the node's limit on the values of one write, or 0 if the node is too old to report it.</summary>
     [Id(5)]

@@ -77,7 +77,6 @@ internal static class NodeVerbs
             Position = view.Position.Value,
             FrameBytes = session.FrameBytesMax,
             SupportsAdd = true,
-            SupportsCredit = true,
             MaxValueBytes = session.Options.MaxValueBytes,
         };
         foreach (var node in NodesOf(session).Take(MembersMax))

@@ -70,7 +70,6 @@ internal sealed class StoreGrain(
             {
                 Status = new(DoozerErrorCode.None, null, now.Revision, now.Position.Value, Node.Status.ClusterId),
                 SupportsAdd = true,
-                ServesWatches = true,
                 MaxValueBytes = options!.Value.MaxValueBytes,
             });
         }

@@ -13,7 +13,6 @@ public sealed class StoreWatchTests
         var store = cluster.ClusterClient.GetGrain<IStoreGrain>("default");
         var watches = store.AsReference<IStoreWatchGrain>();
         var route = await store.Route();
-        Assert.True(route.ServesWatches);
         Assert.Equal(3, route.Nodes.Length);
 
         foreach (var node in route.Nodes)
