@@ -17,7 +17,7 @@ find_deployment() {
   local annotations='{.metadata.annotations.doozer/directory},{.metadata.annotations.doozer/prefix}' values name
   storage=$(kube get statefulsets -l doozer/role=storage -o name)
   [[ $storage =~ ^[a-z0-9./-]+$ ]] || fail "the namespace '$namespace' must have one StatefulSet with the label" \
-    "doozer/role=storage; check the name, or see docs/reference/earlier-versions.md"
+    "doozer/role=storage; check the name"
   values=$(field "{.spec.replicas},{.spec.serviceName},$annotations" "$storage")
   IFS=, read -r replicas service directory prefix <<<"$values"
   [ -n "$directory" ] || fail "$storage lacks the annotation doozer/directory; apply the current files"

@@ -123,7 +123,7 @@ record_staged() {
 confirm_cluster() {
   local created
   created=$(field '{.metadata.annotations.doozer/cluster}' "$storage")
-  [ -n "$created" ] || fail "an earlier runbook has not recorded the new cluster's ID; complete the command with that runbook"
+  [ -n "$created" ] || fail "$storage lacks the annotation doozer/cluster, so the new cluster's ID cannot be checked"
   run_status --wait --timeout "${timeout}s" --cluster-id "$created"
   if [ "$job_phase" != Succeeded ]; then
     # An outage has the same exit code as another ID, so only a second failure, right after a healthy status, is a rejection.
