@@ -22,6 +22,11 @@ internal static class SiloCommand
         EmbeddedSqlite.Register();
         var command = SiloCommandLine.Create();
         var result = command.Parse(args);
+        if (RemovedOptions.FindRefusal(result) is { } refusal)
+        {
+            return Fail(refusal, UsageError);
+        }
+
         if (result.Errors.Count > 0)
         {
             // The parser's error may name the wrong argument: it reads -attach as -a with the value "ttach".
@@ -101,7 +106,7 @@ internal static class SiloCommand
             settings.RequireSafe();
             if (settings.IsOffline)
             {
-                await DirectoryPreparation.RunOfflineAsync(settings, stop);
+                await DirectoryPreparation.RunAsync(settings, stop);
                 return 0;
             }
 

@@ -33,11 +33,6 @@ internal static class RecoveryCommandLine
         + "its --settings, or both. For another embedded silo, give -d, and either --silo and --silos, or --external-membership. "
         + "Afterward, start the node normally.";
 
-    private static readonly Option<bool> Recover = new("--recover")
-    {
-        Description = "Run 'doozerd recover', and then serve.",
-    };
-
     private static readonly Option<string> Yes = new("--yes")
     {
         Description = "Confirm a recovery without a prompt. The value is this node's id, which the recovery prints.",
@@ -46,15 +41,9 @@ internal static class RecoveryCommandLine
 
     private static readonly Option<string[]> Survivor = new("--survivor")
     {
-        Description = "For a recovery: a copy of another stopped survivor's data directory, whose writes are kept too. "
+        Description = "A copy of another stopped survivor's data directory, whose writes are kept too. "
             + "Repeat it for each one.",
         HelpName = "directory",
-    };
-
-    private static readonly Option<string> Restore = new("--restore")
-    {
-        Description = "Run 'doozerd restore', and then serve. Remove it before the next start.",
-        HelpName = "file",
     };
 
     private static readonly Option<bool> Dump = new("--dump")
@@ -118,7 +107,7 @@ internal static class RecoveryCommandLine
         HelpName = "name",
     };
 
-    public static IEnumerable<Option> All => [SettingsFile, Section, Recover, Yes, Survivor, Restore, Dump, Store, IntactPrefix];
+    public static IEnumerable<Option> All => [SettingsFile, Section, Dump, Store, IntactPrefix];
 
     public static IEnumerable<Command> CreateCommands() =>
     [
@@ -187,30 +176,19 @@ internal static class RecoveryCommandLine
     public static SiloSettings Read(ParseResult result, SiloSettings settings)
     {
         var command = IsOffline(result) ? result.CommandResult.Command.Name : null;
-        var restore = command == RestoreCommand ? result.GetValue(Backup) : result.GetValue(Restore);
-        var recover = command == RecoverCommand || result.GetValue(Recover);
-        var yes = result.GetValue(Yes);
+        var restore = command == RestoreCommand ? result.GetValue(Backup) : null;
+        var recover = command == RecoverCommand;
         if (result.GetValue(Store) is not null)
         {
             throw new SettingsException("--store works only with --dump and 'doozerd dump'");
         }
 
-        if (AcceptsPrefix(result) && command != RecoverCommand)
+        if (AcceptsPrefix(result) && !recover)
         {
             throw new SettingsException("--intact-prefix works only with --dump and 'doozerd recover'");
         }
 
-        if (yes is not null && !recover)
-        {
-            throw new SettingsException("--yes works only with --recover");
-        }
-
         var survivors = result.GetValue(Survivor) ?? [];
-        if (survivors.Length > 0 && !recover)
-        {
-            throw new SettingsException("--survivor works only with --recover and 'doozerd recover'");
-        }
-
         if (Array.Exists(survivors, string.IsNullOrWhiteSpace))
         {
             throw new SettingsException("--survivor: the name of the directory is empty");
@@ -221,22 +199,17 @@ internal static class RecoveryCommandLine
             return settings;
         }
 
-        if (restore is not null && recover)
-        {
-            throw new SettingsException(
-                "--restore creates a cluster from a backup, and --recover from this node's data: choose one");
-        }
-
         if (settings.DataDirectory is null)
         {
-            throw new SettingsException(
-                $"{(recover ? "--recover" : "--restore")} and --memory cannot be used together; leave out --memory");
+            throw new SettingsException($"'doozerd {command}' and --memory cannot be used together; leave out --memory");
         }
 
-        settings = settings with { Restore = restore, Recover = recover, Yes = yes, Survivors = survivors };
-        return command is null ? settings : settings with
+        return settings with
         {
-            IsOffline = true,
+            Restore = restore,
+            Recover = recover,
+            Yes = result.GetValue(Yes),
+            Survivors = survivors,
             AcceptsPrefix = AcceptsPrefix(result),
             AreAllStopped = result.GetValue(AllStopped),
             Embedded = ReadEmbedded(result),

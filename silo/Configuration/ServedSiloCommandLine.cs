@@ -14,13 +14,6 @@ internal static class ServedSiloCommandLine
         Setting.DynamicPorts, Setting.Insecure, Setting.Memory, Setting.Timeout, Setting.ReplaceDamaged,
     ];
 
-    private static readonly (string Option, string Remedy)[] OtherActions =
-    [
-        ("--restore", "run 'doozerd restore' with those settings first"),
-        ("--recover", "run 'doozerd recover' with those settings first"),
-        ("--dump", "name the silo's directory with -d instead"),
-    ];
-
     /// <summary>Verifies that --settings and --section come with no option or command that would ignore them.</summary>
     /// <exception cref="SettingsException">They do.</exception>
     public static void RequireNoConflict(ParseResult result)
@@ -37,7 +30,7 @@ internal static class ServedSiloCommandLine
         }
 
         var conflicts = Replaced.Select(replaced => (Option: replaced.Option!, Remedy: $"leave it out, because {Reason}"));
-        foreach (var (option, remedy) in conflicts.Concat(OtherActions))
+        foreach (var (option, remedy) in conflicts.Append(("--dump", "name the silo's directory with -d instead")))
         {
             if (IsGiven(result, option))
             {

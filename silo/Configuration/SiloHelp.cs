@@ -19,8 +19,7 @@ internal sealed class SiloHelp : SynchronousCommandLineAction
         new("Configure stores and voters",
             ["--stores", "--history", "--voters", "--zone", "--timeout", "--election-timeout", "--pulse", "--fill"]),
         new("Act on an embedded silo", ["--settings", "--section"]),
-        new("Recover from a failure",
-            ["--replace-damaged", "--restore", "--recover", "--yes", "--survivor", "--dump", "--store", "--intact-prefix"]),
+        new("Recover from a failure", ["--replace-damaged", "--dump", "--store", "--intact-prefix"]),
     ];
 
     // A command's help must not require the command's arguments.

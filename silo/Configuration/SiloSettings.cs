@@ -54,7 +54,7 @@ internal sealed record SiloSettings(
     /// <summary>Gets the election timeout, and the intervals that follow from it.</summary>
     public ConsensusTimes Times { get; init; } = new();
 
-    /// <summary>Gets how long --recover and --restore wait for another node before they consider it stopped.</summary>
+    /// <summary>Gets how long a restore or a recovery waits for another node before it considers that node stopped.</summary>
     public TimeSpan ProbeTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>Gets where the settings come from, which a restore or a recovery prints.</summary>
@@ -69,8 +69,8 @@ internal sealed record SiloSettings(
     /// <summary>Gets the node id that confirms the recovery (--yes), or null to prompt.</summary>
     public string? Yes { get; init; }
 
-    /// <summary>Gets whether the program exits after the restore or recovery, instead of serving.</summary>
-    public bool IsOffline { get; init; }
+    /// <summary>Gets whether the program restores or recovers the directory and exits, instead of serving.</summary>
+    public bool IsOffline => Restore is not null || Recover;
 
     /// <summary>Gets whether the operator has confirmed that all nodes are stopped (--all-stopped).</summary>
     public bool AreAllStopped { get; init; }
@@ -103,7 +103,6 @@ internal sealed record SiloSettings(
         Doubts = Warnings,
         ReplacesDamaged = ReplacesDamaged,
         Restores = Restore is not null,
-        Recovers = Recover,
         IgnoresMarkerWithoutId = Embedded is not null,
         IsWebUiOpen = true,
         CreateListenError = (_, failure) => new SettingsException($"{failure}; choose another address with {AddressSetting}"),
@@ -120,7 +119,7 @@ internal sealed record SiloSettings(
 
     private bool IsDeployed => Embedded is null ? !IPAddress.IsLoopback(Listen!.Address) : !IsDevelopment;
 
-    /// <summary>Returns the settings of this node at another IP address, after any restore or recovery has run.</summary>
+    /// <summary>Returns the settings of this node at another IP address.</summary>
     public SiloSettings MoveTo(IPAddress next)
     {
         return this with
@@ -128,8 +127,6 @@ internal sealed record SiloSettings(
             Address = next,
             Listen = Move(Listen!),
             Web = Web is null ? null : Web with { Address = Move(Web.Address) },
-            Restore = null,
-            Recover = false,
         };
 
         IPEndPoint Move(IPEndPoint endpoint) => endpoint.Address.Equals(Address) ? new(next, endpoint.Port) : endpoint;

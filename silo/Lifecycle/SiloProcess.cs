@@ -4,7 +4,6 @@ using Orleans.Doozer;
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.Runtime.Diagnostics;
-using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Viewer;
 
@@ -42,16 +41,10 @@ internal sealed class SiloProcess(SiloSettings settings, CancellationToken stop)
         using var metrics = new DoozerMetrics { ExpectedStores = settings.Stores };
         metrics.ObserveLog(() => QueuedLog.OfProcess?.DroppedLines ?? 0);
         _web = await OpenWebUiAsync(settings, _viewer);
-        var isRestored = settings.Restore is not null && !JournalFile.Exists(settings.DataDirectory!);
-        if (settings.Recover || settings.Restore is not null)
-        {
-            await DirectoryPreparation.RunAsync(settings, stop);
-        }
-
         while (true)
         {
             var address = new AddressMonitor(settings.Name, settings.Address, TimeProvider.System);
-            var plan = settings.Plan with { IsRestored = isRestored, Notices = () => address.Warnings };
+            var plan = settings.Plan with { Notices = () => address.Warnings };
             var exit = await new SiloRun(settings, plan, metrics, _viewer, OnServing).RunAsync(address, stop);
             exit = NodeRun.RejoinIfEmpty(plan, exit, settings.HasSource);
             Report(exit);
@@ -65,7 +58,6 @@ internal sealed class SiloProcess(SiloSettings settings, CancellationToken stop)
             {
                 await CloseWebUiAsync();
                 settings = settings.MoveTo(next);
-                isRestored = false;
                 await RequirePortsAsync();
                 _web = await OpenWebUiAsync(settings, _viewer);
             }

@@ -3,17 +3,11 @@ namespace Doozer.Silo;
 /// <summary>Runs a restore or a recovery, which prepares a data directory for the next start of its node.</summary>
 internal static class DirectoryPreparation
 {
-    /// <summary>Runs <c>doozerd restore</c> or <c>doozerd recover</c>.</summary>
-    public static Task RunOfflineAsync(SiloSettings settings, CancellationToken cancellationToken)
-    {
-        NodeRun.CheckDirectory(settings.Plan);
-        return RunAsync(settings, cancellationToken);
-    }
-
-    /// <summary>Prepares the directory, and reports the result.</summary>
+    /// <summary>Runs <c>doozerd restore</c> or <c>doozerd recover</c>, and reports the result.</summary>
     /// <exception cref="SettingsException">The operation does not apply or was not confirmed. Nothing has changed.</exception>
     public static async Task RunAsync(SiloSettings settings, CancellationToken cancellationToken)
     {
+        NodeRun.CheckDirectory(settings.Plan);
         using var loggers = LoggerFactory.Create(logging =>
         {
             NodeLogging.Add(logging);

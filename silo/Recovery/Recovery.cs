@@ -30,15 +30,7 @@ internal static class Recovery
         }
 
         using var data = DataDirectory.OpenForReading(directory);
-
-        // A service passes the same options at every start. A second recovery therefore needs a terminal or this node's id.
         var cluster = ClusterIncarnation.Parse(data.ClusterId ?? "");
-        if (!settings.IsOffline
-            && IdentityRules.IsLeftoverRecover(cluster, data.Node, settings.Yes, canAsk: input is not null))
-        {
-            return DescribeDone(data.Node);
-        }
-
         var journal = new StoppedJournal(data);
         if ((journal.Damage is null && journal.ListStores().Count == 0) || data.ClusterId is null)
         {
@@ -55,12 +47,7 @@ internal static class Recovery
         var isDamaged = journal.Damage is not null;
         var register = FindRegister(settings, journal, surviving[0].View);
         var (decision, others) = await DecideAsync(surviving, cluster, data.Node, isDamaged, settings, cancellationToken);
-        if (decision.Reason == IdentityReason.AlreadyRecovered && !settings.IsOffline)
-        {
-            return DescribeDone(data.Node);
-        }
-
-        if (isDamaged && decision is { Reason: IdentityReason.ClusterIsRunning or IdentityReason.AlreadyRecovered })
+        if (isDamaged && decision.Reason == IdentityReason.ClusterIsRunning)
         {
             throw new SettingsException("cannot recover: other nodes are running. If 'doozer status' shows a quorum, nothing is "
                 + "lost: start this node with an empty data directory. Otherwise stop all nodes first");
@@ -94,13 +81,7 @@ internal static class Recovery
             result += $". They need the list {list}";
         }
 
-        result += ". Never start a node with its old data";
-        if (!settings.IsOffline)
-        {
-            result += ". Remove --recover from this node's command";
-        }
-
-        return $"{result}.\n{created.DescribeCheck(settings)}";
+        return $"{result}. Never start a node with its old data.\n{created.DescribeCheck(settings)}";
     }
 
     private static string DescribeNoData(string directory)
@@ -114,11 +95,6 @@ internal static class Recovery
             + "node with --intact-prefix, and name a copy of that directory with --survivor. If no other node has data, move "
             + "that directory into the data directory's place, and recover this node with --intact-prefix";
     }
-
-    private static string DescribeDone(NodeId self) =>
-        "--recover has no effect, because this node's cluster has been recovered already; "
-        + "take --recover and --yes out of its start command. "
-        + $"If a majority of the disks is lost again, use --recover at a terminal, or --recover --yes {self} in a script";
 
     /// <summary>Finds the node's votes in the membership register, and checks that the options fit the directory.</summary>
     private static RegisterVotes? FindRegister(SiloSettings settings, StoppedJournal journal, StoreView view)
@@ -136,7 +112,7 @@ internal static class Recovery
         // Every doozerd node publishes the address of its register.
         var nodes = ControlFiles.Nodes(view);
         var isEmbedded = nodes.Count > 1 && nodes.All(node => RegisterOf(view, node) is null);
-        if (isEmbedded && settings is { IsOffline: true, Embedded: null })
+        if (isEmbedded && settings.Embedded is null)
         {
             throw new SettingsException("cannot recover: this directory belongs to an embedded silo. "
                 + "If it calls UseEmbeddedDoozer, give its Orleans__Doozer__ variables or --settings. "

@@ -1,7 +1,4 @@
-using System.Text;
 using Orleans.Doozer.Consensus.Identity;
-using Orleans.Doozer.Runtime.Diagnostics;
-using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Node;
 
 namespace Doozer.Silo;
@@ -22,15 +19,6 @@ internal static class Restoration
         string file, SiloSettings settings, TextReader? input, ILoggerFactory loggers, CancellationToken cancellationToken)
     {
         var directory = Path.GetFullPath(settings.DataDirectory!);
-
-        // A service passes the same options at every start.
-        if (!settings.IsOffline && JournalFile.Exists(directory)
-            && IdentityRules.IsLeftoverRestore(await FindBackupAsync(directory, loggers), Path.GetFullPath(file)))
-        {
-            return "--restore has no effect, because this node has restored that backup already and continues with its "
-                + "data; remove the option from its start command";
-        }
-
         RequireEmpty(directory);
         if (settings.Membership.Directory is { } membership)
         {
@@ -83,11 +71,11 @@ internal static class Restoration
         }
     }
 
-    /// <summary>Asks the operator if no node could be probed. The released option --restore never asks.</summary>
+    /// <summary>Asks the operator if no node could be probed.</summary>
     private static async Task RequireConfirmationAsync(
         SiloSettings settings, TextReader? input, CancellationToken cancellationToken)
     {
-        if (!settings.IsOffline || settings.Membership.Peers.Count > 0 || settings.AreAllStopped)
+        if (settings.Membership.Peers.Count > 0 || settings.AreAllStopped)
         {
             return;
         }
@@ -102,15 +90,6 @@ internal static class Restoration
 
         throw new SettingsException("nothing has changed: a running cluster would serve beside the restored one, and there is no "
             + "list of nodes (-a, Peers or --silos) to check. Give that list, or stop all nodes and confirm with --all-stopped");
-    }
-
-    /// <summary>Finds the path of the backup from which a data directory was restored, or null.</summary>
-    private static async Task<string?> FindBackupAsync(string directory, ILoggerFactory loggers)
-    {
-        using var metrics = DoozerMetrics.CreateUnpublished();
-        using var identity = NodeIdentity.Open(new DoozerOptions { DataDirectory = directory });
-        await using var journal = new NodeJournal(identity, new NodeFault(() => { }), metrics, loggers);
-        return journal.Journal.GetRecord(SuccessorCluster.BackupRecord) is { } name ? Encoding.UTF8.GetString(name) : null;
     }
 
     /// <summary>Checks that the old cluster has stopped. Otherwise this node's peers would belong to another cluster.</summary>

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using Orleans.Doozer;
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Consensus;
@@ -54,9 +53,6 @@ internal sealed class SuccessorCluster(SiloSettings settings, ReplacedCluster? r
 {
     /// <summary>The subdirectory for the new journal. Leftovers of an interrupted attempt are discarded.</summary>
     public const string StagingDirectory = "new-cluster";
-
-    /// <summary>The record that names the backup from which a cluster was restored.</summary>
-    public const string BackupRecord = "backup";
 
     /// <summary>Creates the cluster.</summary>
     /// <param name="stores">The initial files of each store.</param>
@@ -129,8 +125,7 @@ internal sealed class SuccessorCluster(SiloSettings settings, ReplacedCluster? r
             return "Now start this silo, and the others with empty data directories";
         }
 
-        var start = settings.IsOffline ? "this node, and every other node" : "every other node";
-        var step = $"Now start {start} with an empty data directory and its usual options{others}";
+        var step = $"Now start this node, and every other node with an empty data directory and its usual options{others}";
         var unserved = stores.Select(store => store.Name).Except(settings.Stores).ToList();
         if (unserved.Count == 0)
         {
@@ -158,12 +153,6 @@ internal sealed class SuccessorCluster(SiloSettings settings, ReplacedCluster? r
             await journal.SaveFirstStateAsync(name, state, cancellationToken);
             var versionLists = state.View.Stat(ControlPaths.VersionedDirectories).IsFile ? 1 : 0;
             written.Add(new(name, state.View.FileCount - genesis.Count - versionLists, state.Revision));
-        }
-
-        if (settings.Restore is { } backup)
-        {
-            var path = Encoding.UTF8.GetBytes(Path.GetFullPath(backup));
-            await journal.Journal.PutRecordAsync(BackupRecord, path, cancellationToken);
         }
 
         var epoch = written.Max(store => store.Revision.Value);

@@ -25,7 +25,7 @@ internal static class IdentityMessages
         IdentityReason.RestoreAbandoned => Fenced("it restored a backup that a majority of the nodes never joined, "
             + $"and the node at {peer} belongs to cluster {other}, which has a quorum"),
         IdentityReason.RestoredTwice => Fenced(
-            $"it restored a backup, and so did the node at {peer}. Use --restore on one node only"),
+            $"it restored a backup, and so did the node at {peer}. Restore on one node only"),
         IdentityReason.Displaced => Fenced(
             $"it created a cluster of its own, but cluster {other} expects a member at this address, perhaps on a replaced disk"),
         IdentityReason.RestorePending =>

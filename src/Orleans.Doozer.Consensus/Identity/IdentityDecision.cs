@@ -48,9 +48,6 @@ internal enum IdentityReason
     /// <summary>The cluster that an operator wants to replace can still make progress.</summary>
     ClusterIsRunning,
 
-    /// <summary>The cluster was recovered before and can make progress, so the node starts without another recovery.</summary>
-    AlreadyRecovered,
-
     /// <summary>Other nodes of the cluster still have data, which may be newer.</summary>
     OtherSurvivors,
 }

@@ -142,12 +142,9 @@ internal static class IdentityRules
 
     // ----- Restore and recovery -----
 
-    /// <summary>Determines whether <c>--restore</c> was merely left in the start command after a restore.</summary>
-    public static bool IsLeftoverRestore(string? restoredBackup, string backup) => restoredBackup == backup;
-
-    /// <summary>Decides whether <c>--restore</c> may fill an empty data directory.</summary>
+    /// <summary>Decides whether a restore may fill an empty data directory.</summary>
     /// <remarks>
-    /// If the running cluster was restored too, every node was probably given the option. A service manager would retry until the
+    /// If the running cluster was restored too, the command probably runs on every node. A script would retry until the
     /// first node is down and then create a second cluster, so that refusal is permanent.
     /// </remarks>
     public static IdentityDecision Restore(IReadOnlyList<PeerFacts> peers)
@@ -160,12 +157,7 @@ internal static class IdentityRules
         return peers.Count > 0 ? new(Refuse, ClusterIsRunning, peers[0]) : IdentityDecision.Continue;
     }
 
-    /// <summary>Determines whether <c>--recover</c> was merely left in the start command after a recovery.</summary>
-    /// <remarks>A recovery gives the node a new id, which invalidates the one that <c>--yes</c> confirmed.</remarks>
-    public static bool IsLeftoverRecover(ClusterIncarnation cluster, NodeId self, string? confirmedNode, bool canAsk) =>
-        cluster.IsRecovered && confirmedNode != self.Value && (confirmedNode is not null || !canAsk);
-
-    /// <summary>Decides whether <c>--recover</c> may ask for the operator's confirmation.</summary>
+    /// <summary>Decides whether a recovery may ask for the operator's confirmation.</summary>
     public static IdentityDecision Recover(SurvivorFacts self, IReadOnlyList<PeerFacts> peers)
     {
         if (peers.FirstOrDefault(peer => peer.Cluster.Id.Text != self.Cluster.Text) is { } foreign)
@@ -178,7 +170,7 @@ internal static class IdentityRules
         var running = peers.FirstOrDefault(peer => peer.Cluster.HasQuorum);
         if (running is not null || votes > self.Voters.Count / 2)
         {
-            return new(Refuse, self.Cluster.IsRecovered ? AlreadyRecovered : ClusterIsRunning, running);
+            return new(Refuse, ClusterIsRunning, running);
         }
 
         var survivor = peers.FirstOrDefault(peer => peer.IsVoter || self.Members.Contains(peer.Node));

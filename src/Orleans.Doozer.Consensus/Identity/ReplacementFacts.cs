@@ -14,9 +14,6 @@ internal sealed record DamagedNode(NodeId Node, string? ClusterId, IReadOnlyList
 
     public bool HasDoubtfulSettings { get; init; }
 
-    /// <summary>Gets whether a restore or a recovery is requested.</summary>
-    public bool IsRestoring { get; init; }
-
     /// <summary>Gets whether it has recorded that another cluster replaced its own.</summary>
     public bool IsClusterOver { get; init; }
 

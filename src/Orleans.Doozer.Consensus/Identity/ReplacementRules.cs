@@ -18,7 +18,6 @@ internal static class ReplacementRules
         { HasDamagedCopy: true } => "the damaged copy from its last replacement is still there, so the disk is probably failing",
         { ClusterId: null } => "it cannot tell which cluster its data belongs to",
         { IsClusterOver: true } => "another cluster has replaced its own",
-        { IsRestoring: true } => "a restore or a recovery is requested",
         { HasDoubtfulSettings: true } => "it has warned about a setting",
         { ListsOthers: false } => "its node list names no other node",
         { SpareBytes: < 0 } => "its disk is full",

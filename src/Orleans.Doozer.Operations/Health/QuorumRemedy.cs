@@ -18,7 +18,7 @@ internal static class QuorumRemedy
         {
             return $"The nodes at {string.Join(", ", refusals.Select(answer => answer.Address))} are running but reject the "
                 + $"connection: {first.Reason}.\nAsk again with the secret or certificate that they have. If the nodes do not "
-                + "all have the same, correct that and restart the others. Nothing is lost: do not use --recover.";
+                + "all have the same, correct that and restart the others. Nothing is lost: do not run 'doozerd recover'.";
         }
 
         if (state.VotersReachable - state.CountVoters(NodeProblems.Broken) >= state.Quorum)
@@ -100,8 +100,8 @@ internal static class QuorumRemedy
             : $"first stop the other {(others.Count == 1 ? "node" : "nodes")} at {string.Join(", ", others)}; then ";
         string store = state.OtherStores.Any() ? $" of store {ServerError.Printable(state.Store)}" : "";
         return $"{merge}{Condition}: {stopOthers}stop the node at {AddressOf(best)}, which has the newest data{store}, "
-            + "and start it once at a terminal with --recover and its usual options, such as -d:\n"
-            + $"    doozerd -l {ShellWord.Of(AddressOf(best))} -a {NodeList(state)} --recover";
+            + "run this command there with its usual options, such as -d, and then start it normally:\n"
+            + $"    doozerd recover -l {ShellWord.Of(AddressOf(best))} -a {NodeList(state)}";
     }
 
     private static bool HasLostDisks(ClusterState state) => Replaced(state).Count > state.Voters.Count - state.Quorum;

@@ -34,11 +34,11 @@ internal sealed class NodeRun(
     private volatile OpenStores? _serving;
 
     /// <summary>Gets whether the node had no cluster before this start.</summary>
-    public bool IsNew { get; } = plan.IsRestored || identity.ClusterId is null;
+    public bool IsNew { get; } = identity.ClusterId is null;
 
     /// <summary>
     /// Step 1. A node that was <b>fenced</b> earlier has a marker, and fails here in both hosts. So does an <b>empty</b> doozerd
-    /// node with a doubtful setting. An embedded silo ignores a marker that names no cluster. doozerd then restores or recovers.
+    /// node with a doubtful setting. An embedded silo ignores a marker that names no cluster.
     /// </summary>
     public static void CheckDirectory(NodePlan plan)
     {

@@ -37,7 +37,6 @@ internal sealed class ReplacementSurvey : IDisposable
             ClusterName = plan.ClusterName,
             ListsOthers = plan.Peers.Count > 0,
             HasDoubtfulSettings = plan.Doubts.Count > 0,
-            IsRestoring = plan.Restores || plan.Recovers,
             IsClusterOver = FenceMarkers.NamesCluster(directory),
             HasDamagedCopy = DamagedCopy.Exists(directory),
             SpareBytes = (DiskSpace.FreeBytes(directory) ?? long.MaxValue) - new DiskReserve(directory).ReserveBytes,

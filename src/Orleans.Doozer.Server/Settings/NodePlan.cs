@@ -24,11 +24,6 @@ internal sealed record NodePlan(string? DataDirectory, Action<ILoggingBuilder> L
 
     public bool Restores { get; init; }
 
-    public bool Recovers { get; init; }
-
-    /// <summary>Gets whether this process has restored the node's data, which makes its cluster a new one.</summary>
-    public bool IsRestored { get; init; }
-
     /// <summary>Gets whether an empty node with doubts may still join a cluster. An embedded silo may, as released.</summary>
     public bool JoinsDespiteDoubts { get; init; }
 

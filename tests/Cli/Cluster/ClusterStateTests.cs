@@ -122,9 +122,11 @@ public sealed class ClusterStateTests
 
         ClusterState state = ClusterState.From(MemberFiles.None, [.. answers, .. silent], 0);
 
-        Assert.Contains($"are permanently lost: {steps}, and start it once at a terminal with --recover", state.Remedy, StringComparison.Ordinal);
+        Assert.Contains($"are permanently lost: {steps}, run this command there", state.Remedy, StringComparison.Ordinal);
         Assert.EndsWith(
-            "\n    doozerd -l 10.0.0.3:8046 -a 10.0.0.1:8046,10.0.0.2:8046,10.0.0.3:8046,10.0.0.4:8046,10.0.0.5:8046 --recover", state.Remedy, StringComparison.Ordinal);
+            "\n    doozerd recover -l 10.0.0.3:8046 -a 10.0.0.1:8046,10.0.0.2:8046,10.0.0.3:8046,10.0.0.4:8046,10.0.0.5:8046",
+            state.Remedy,
+            StringComparison.Ordinal);
     }
 
     [Fact]

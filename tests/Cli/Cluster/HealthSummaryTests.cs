@@ -158,7 +158,8 @@ public sealed class HealthSummaryTests
         HealthSummary summary = HealthSummary.Of(state);
 
         Assert.Equal((standing, sentence, next), (summary.StatusName, summary.Description, summary.Remedy));
-        Assert.Equal(standing == "stopped", state.Remedy?.Contains("doozerd -l 10.0.0.3:8046 -a 10.0.0.1:8046,10.0.0.2:8046,10.0.0.3:8046 --recover", StringComparison.Ordinal) == true);
+        const string Recovery = "doozerd recover -l 10.0.0.3:8046 -a 10.0.0.1:8046,10.0.0.2:8046,10.0.0.3:8046";
+        Assert.Equal(standing == "stopped", state.Remedy?.Contains(Recovery, StringComparison.Ordinal) == true);
         Assert.Equal(standing == "stopped", state.Remedy?.Contains("damaged-copy", StringComparison.Ordinal) == true);
 
         static NodeAnswer New(int node)

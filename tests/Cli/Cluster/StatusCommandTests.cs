@@ -269,7 +269,7 @@ public sealed class StatusCommandTests
 
         Assert.Equal((2, ""), (table.ExitCode, table.Error));
         Assert.Contains("\nNO QUORUM: 1 of 3 voters reachable\nStart the voters that are down. With 1 more of them", table.Output, StringComparison.Ordinal);
-        Assert.Contains($"\n    doozerd -l {addresses[0]} -a ", table.Output, StringComparison.Ordinal);
+        Assert.Contains($"\n    doozerd recover -l {addresses[0]} -a ", table.Output, StringComparison.Ordinal);
         Assert.Equal(2, document.ExitCode);
         Assert.Contains("\"healthy\": false", document.Output, StringComparison.Ordinal);
     }

@@ -78,7 +78,7 @@ public sealed class StoreStatesTests
         Assert.Contains("The best survivor of store default is 10.0.0.3:8046.\n", text, StringComparison.Ordinal);
         Assert.Contains("The best survivor of store prices is 10.0.0.4:8046.\n", text, StringComparison.Ordinal);
         Assert.Contains("every other surviving data directory, each with --survivor", text, StringComparison.Ordinal);
-        Assert.Matches(@"\n    doozerd -l 10\.0\.0\.3:8046 -a \S+ --recover\n$", text);
+        Assert.Matches(@"\n    doozerd recover -l 10\.0\.0\.3:8046 -a \S+\n$", text);
 
         static ClusterState WithMostDecisions(int best) => States.Of([1, 2], four: true, change: report =>
             (report.AppliedSlot, report.AcceptedSlot) = report.Node == States.Id(best) ? (910, 910) : (900, 950));

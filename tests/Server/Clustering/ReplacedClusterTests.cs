@@ -115,7 +115,7 @@ public sealed class ReplacedClusterTests
             () => StartRestoredInVirtualTimeAsync(second, $"{address}"));
 
         Assert.True(refusal.IsReplaced);
-        Assert.Matches($"{address}.* --restore on one node", refusal.Message);
+        Assert.Matches($"{address}.* Restore on one node", refusal.Message);
     }
 
     /// <summary>The old nodes kept their data, and started while the restored one was down.</summary>

@@ -268,7 +268,6 @@ public sealed class ApplicationSettingsTests : IDisposable
     [InlineData("-l 127.0.0.1:9000", "exclude -l;")]
     [InlineData("--memory", "exclude --memory;")]
     [InlineData("--timeout 5", "exclude --timeout;")]
-    [InlineData("--restore backup", "run 'doozerd restore'")]
     [InlineData("--dump", "with -d instead")]
     [InlineData("delete-damaged-copy", "does not read --settings")]
     public async Task Serving_DescribesNoSingleStorageSilo_IsRefusedWithOneMessage(string options, string expected)

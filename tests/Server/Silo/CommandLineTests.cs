@@ -34,7 +34,6 @@ public sealed class CommandLineTests
     [InlineData("has no address", "-b", "doozer:?cn=east")]
     [InlineData("is not an address", "-w", "no host at all")]
     [InlineData("cannot be resolved", "-w", "no-such-host.invalid:8000")]
-    [InlineData("works only with --recover", "--yes", "NODE")]
     [InlineData("the list lacks 'default'", "--stores", "state")]
     [InlineData("every store needs a name", "--stores", "default,a/b")]
     public void Read_Mistake_ReportsItInOneLine(string expected, params string[] arguments)

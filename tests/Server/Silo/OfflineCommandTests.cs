@@ -77,12 +77,15 @@ public sealed class OfflineCommandTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task ReleasedOptions_DataHasAnotherStore_KeepItAndWarn(bool restores)
+    public async Task Doozerd_DataHasAnotherStore_KeepsItAndWarns(bool restores)
     {
         await WriteBackupAsync();
-        string[] options = restores ? ["--restore", BackupFile] : ["--recover", "--yes", $"{await MakeSurvivorAsync()}"];
+        var register = Set($"/ctl/node/OTHER/{NodeFileNames.Register}", $"127.0.0.1:{_ports[1]}");
+        string[] command = restores
+            ? ["restore", BackupFile, "--all-stopped"]
+            : ["recover", "--yes", $"{await MakeSurvivorAsync(null, register)}"];
 
-        Assert.Contains("The other stores (prices) are kept", await RunAsync(options), StringComparison.Ordinal);
+        Assert.Contains("The other stores (prices) are kept", await RunAsync(command), StringComparison.Ordinal);
         AssertHasBothStores();
     }
 

@@ -9,7 +9,7 @@ using Orleans.Doozer.Security;
 
 namespace Doozer.Silo.Tests;
 
-/// <summary>Tests doozerd --recover on the only survivor of three nodes.</summary>
+/// <summary>Tests <c>doozerd recover</c> on the only survivor of three nodes.</summary>
 public sealed class RecoveryTests : IDisposable
 {
     private const string Secret = "4fb1c9d27e6a53088b0e7a95f3d1c642";
@@ -42,14 +42,8 @@ public sealed class RecoveryTests : IDisposable
         Assert.True(ClusterIncarnation.Succeeds(after.ClusterId!, before.ClusterId!));
         Assert.Single(Directory.GetFiles(_root, "before-recovery-*.db"));
 
-        // A service passes the options at every start, and then starts normally. Recovering again requires this node's ID or an
-        // interactive confirmation.
-        foreach (var left in (string[][])[[], ["--yes", before.Node.Value]])
-        {
-            Assert.Contains("--recover and --yes out", await RecoverAsync(null, left), StringComparison.Ordinal);
-        }
-
-        Assert.Contains("--recover and --yes out", await RecoverAsync(new StringReader("yes\n")), StringComparison.Ordinal);
+        var again = await Assert.ThrowsAsync<SettingsException>(() => RecoverAsync(null, "--yes", before.Node.Value));
+        Assert.Contains("nothing is lost", again.Message, StringComparison.Ordinal);
         Assert.Equal(after, Identity());
         Assert.Single(Directory.GetFiles(_root, "before-recovery-*.db"));
     }
@@ -59,7 +53,9 @@ public sealed class RecoveryTests : IDisposable
     {
         var before = await MakeSurvivorAsync("old~7");
 
-        Assert.EndsWith($"or --recover --yes {before.Node} in a script", await RecoverAsync(null), StringComparison.Ordinal);
+        var unconfirmed = await Assert.ThrowsAsync<SettingsException>(() => RecoverAsync(null));
+
+        Assert.EndsWith($"add --yes {before.Node}", unconfirmed.Message, StringComparison.Ordinal);
         Assert.Equal(before, Identity());
         Assert.Contains("has the 1 files", await RecoverAsync(new StringReader("yes\n")), StringComparison.Ordinal);
         Assert.True(ClusterIncarnation.Succeeds(Identity().ClusterId!, before.ClusterId!));
@@ -106,7 +102,7 @@ public sealed class RecoveryTests : IDisposable
 
     private async Task<string> RecoverAsync(TextReader? answers, params string[] arguments)
     {
-        var parsed = SiloCommandLine.Create().Parse(["-l", "127.0.0.1:8046", "-d", _root, "--recover", .. arguments]);
+        var parsed = SiloCommandLine.Create().Parse(["recover", "-l", "127.0.0.1:8046", "-d", _root, .. arguments]);
         var environment = _secret.Length == 0 ? TestSettings.Of() : TestSettings.Of(("DOOZER_SECRET", _secret));
         var settings = SiloCommandLine.Read(parsed, environment) with { ProbeTimeout = TestTimes.Hang };
         return await Recovery.RunAsync(settings, answers, NullLoggerFactory.Instance, default);

@@ -9,7 +9,7 @@ using Orleans.Doozer.Server;
 
 namespace Doozer.Silo.Tests;
 
-/// <summary>Tests the checks of --restore in process.</summary>
+/// <summary>Tests the checks of <c>doozerd restore</c> in process.</summary>
 public sealed class RestorationTests : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("doozer-restore-").FullName;
@@ -41,17 +41,13 @@ public sealed class RestorationTests : IDisposable
     }
 
     [Fact]
-    public async Task Restore_OptionIsLeftInTheStartCommand_KeepsTheExistingData()
+    public async Task Restore_RepeatedOnItsResult_IsRefused()
     {
         var (file, data) = (Path.Combine(_root, "backup"), Path.Combine(_root, "data"));
         await File.WriteAllBytesAsync(file, [.. Backup.Encode(new StateMachine(new StateMachineOptions()).Current, Glob.Everything).SelectMany(chunk => chunk)]);
 
         Assert.Matches("restored 0 files.*WARNING: the backup has no data", await RestoreAsync(file, "-d", data));
-        File.Copy(file, file + "2");
-        File.Delete(file);
-
-        Assert.Contains("remove the option from its start command", await RestoreAsync(file, "-d", data), StringComparison.Ordinal);
-        Assert.Contains("needs an empty data directory", await RefusalAsync(file + "2", "-d", data), StringComparison.Ordinal);
+        Assert.Contains("needs an empty data directory", await RefusalAsync(file, "-d", data), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -114,7 +110,7 @@ public sealed class RestorationTests : IDisposable
     }
 
     /// <summary>
-    /// A service restarts the node repeatedly. It would bootstrap a second cluster as soon as the first is unreachable.
+    /// A script may repeat the restore. It would bootstrap a second cluster as soon as the first is unreachable.
     /// </summary>
     [Theory]
     [InlineData("first-restored-7-", true)]
@@ -133,7 +129,7 @@ public sealed class RestorationTests : IDisposable
 
         Assert.Equal(expected, Record.Exception(() => FenceMarkers.RequireNone(data, restores: true)) is JournalException);
 
-        // Without the option the node joins, and then has its own data.
+        // Without a restore, the node joins, and then has its own data.
         FenceMarkers.RequireNone(data, restores: false);
         FenceMarkers.RequireNone(data, restores: true);
     }
@@ -166,7 +162,7 @@ public sealed class RestorationTests : IDisposable
 
     private static async Task<string> RestoreAsync(string file, params string[] arguments)
     {
-        var parsed = SiloCommandLine.Create().Parse(["-l", "127.0.0.1:8046", "--restore", file, .. arguments]);
+        var parsed = SiloCommandLine.Create().Parse(["restore", file, "--all-stopped", "-l", "127.0.0.1:8046", .. arguments]);
         var settings = SiloCommandLine.Read(parsed, TestSettings.Of()) with { ProbeTimeout = TestTimes.Hang };
         return await Restoration.RunAsync(settings.Restore!, settings, input: null, NullLoggerFactory.Instance, default);
     }

@@ -1,6 +1,6 @@
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>Copies one cluster into another with doozer backup and doozerd --restore.</summary>
+/// <summary>Copies one cluster into another with doozer backup and doozerd restore.</summary>
 [Collection(NodeTests.Name)]
 [Trait(Tier.Name, Tier.Ci)]
 public sealed class BackupTests(SharedNode shared) : IDisposable
@@ -54,10 +54,16 @@ public sealed class BackupTests(SharedNode shared) : IDisposable
         var revision = backup.Output["revision ".Length..backup.Output.IndexOf(':', StringComparison.Ordinal)];
         var ports = TestPorts.TakeForDoozerd(2);
         string[] arguments = ["-l", $"127.0.0.1:{ports[0]}", "-w", "false", "-d", Path.Combine(_root, "n0")];
-        var early = await Programs.RunAsync(Programs.Doozerd, [.. arguments, "-a", $"127.0.0.1:{ports[0]},{old.Address}", "--restore", file]);
+        var early = await Programs.RunAsync(
+            Programs.Doozerd, ["restore", file, .. arguments, "-a", $"127.0.0.1:{ports[0]},{old.Address}"]);
         Assert.Equal(1, early.ExitCode);
         BadInputTests.RequireOneComplaint(early.Error, "first stop all nodes");
-        await using var restored = new DoozerdProcess("127.0.0.1", ports[0], [.. arguments, "--restore", file]);
+        var option = await Programs.RunAsync(Programs.Doozerd, [.. arguments, "--restore", file]);
+        Assert.Equal(1, option.ExitCode);
+        BadInputTests.RequireOneComplaint(option.Error, "'doozerd restore FILE'");
+        var restore = await Programs.RunAsync(Programs.Doozerd, ["restore", file, "--all-stopped", .. arguments]);
+        Assert.True(restore.ExitCode == 0, restore.Error);
+        await using var restored = new DoozerdProcess("127.0.0.1", ports[0], arguments);
         await restored.StartAsync();
 
         Assert.Equal((await DoozerAsync(old, "-r", revision, "dump", "/**")).Output, (await DoozerAsync(restored, "dump", "/**")).Output);
@@ -67,11 +73,10 @@ public sealed class BackupTests(SharedNode shared) : IDisposable
         await joining.StartAsync();
         await Wait.UntilAsync(async () => (await DoozerAsync(joining, "get", "/busy/0")).ExitCode == 0, "the second node has the files");
 
-        // A restart with the same command line, as by a service, keeps the writes made since the restore.
+        // A restart keeps the writes made since the restore.
         Assert.Equal(0, (await DoozerAsync(restored, "add", "/since", "x")).ExitCode);
         Assert.Equal(0, await restored.StopAsync());
         await restored.StartAsync();
-        Assert.Contains("remove the option from its start command", restored.Log, StringComparison.Ordinal);
         Assert.Equal("x", (await DoozerAsync(restored, "get", "/since")).Output);
     }
 

@@ -24,13 +24,14 @@ public sealed class RecoveryDrillTests
         // An operator starts the node right after replacing its disk. It discovers the old cluster but cannot copy its state.
         cluster.Nodes[0].Start();
         var status = await Programs.RunAsync(Programs.Doozer, ["status"], uri: cluster.Nodes[2].Uri);
-        Assert.Contains($"doozerd -l {cluster.Nodes[2].Address} -a ", status.Output, StringComparison.Ordinal);
+        Assert.Contains($"doozerd recover -l {cluster.Nodes[2].Address} -a ", status.Output, StringComparison.Ordinal);
         await Wait.UntilAsync(
             () => Task.FromResult(cluster.Nodes[0].Log.Contains("Joined the membership register", StringComparison.Ordinal)), "the node finds the old cluster");
         var self = (await Programs.RunAsync(Programs.Doozer, ["self"], uri: cluster.Nodes[2].Uri)).Output.Trim();
         Assert.Equal(0, await cluster.Nodes[2].StopAsync());
 
-        cluster.Replace(2, "--recover", "--yes", self);
+        var recovery = await cluster.RunCommandAsync(2, "recover", "--yes", self);
+        Assert.True(recovery.ExitCode == 0, recovery.Error);
         await cluster.Nodes[2].StartAsync();
         await RequireKeptAsync(cluster.Nodes[2]);
         await RequireKeptAsync(cluster.Nodes[0]);
@@ -50,7 +51,6 @@ public sealed class RecoveryDrillTests
         }
 
         await Task.WhenAll(cluster.Nodes[0].WaitAsync(), cluster.Nodes[1].WaitAsync());
-        cluster.Replace(2);
         cluster.Nodes[2].Start();
         foreach (var old in (int[])[0, 1])
         {

@@ -28,7 +28,9 @@ public sealed class VersionTests
 
         var port = TestPorts.TakeForDoozerd(1)[0];
         string[] arguments = ["-l", $"127.0.0.1:{port}", "-w", "false", "-d", Path.Combine(cluster.Root, "restored")];
-        await using var restored = new DoozerdProcess("127.0.0.1", port, [.. arguments, "--restore", backup]);
+        var restore = await Programs.RunAsync(Programs.Doozerd, ["restore", backup, "--all-stopped", .. arguments]);
+        Assert.True(restore.ExitCode == 0, restore.Error);
+        await using var restored = new DoozerdProcess("127.0.0.1", port, arguments);
         await restored.StartAsync();
         await RequireRollbackAsync([restored], log, good);
     }

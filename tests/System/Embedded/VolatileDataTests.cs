@@ -46,7 +46,6 @@ public sealed class VolatileDataTests : IDisposable
 
     [Theory]
     [InlineData("-l 0.0.0.0 --advertise 127.0.0.1 --insecure")]
-    [InlineData("-l 0.0.0.0 --advertise 127.0.0.1 --insecure --restore backup")]
     [InlineData("restore backup -l 0.0.0.0 --advertise 127.0.0.1 --insecure")]
     [InlineData("restore backup --external-membership")]
     [InlineData("restore backup --section Orleans:Doozer")]

@@ -17,7 +17,7 @@ internal static class Copies
     {
         using var scratch = new ScratchDirectory();
         await cell.RunAsync("backup", scratch.Below("backup"));
-        var settings = ReadSettings(scratch, "--restore", scratch.Below("backup"));
+        var settings = ReadSettings(scratch, "restore", scratch.Below("backup"), "--all-stopped");
         await Restoration.RunAsync(settings.Restore!, settings, input: null, NullLoggerFactory.Instance, default);
         cell.Copy = ReadStore(settings);
     }
@@ -77,9 +77,9 @@ internal static class Copies
         cell.Copy = cell.Clusters.Target.Node(0).Store.Current;
     }
 
-    private static SiloSettings ReadSettings(ScratchDirectory scratch, params string[] options)
+    private static SiloSettings ReadSettings(ScratchDirectory scratch, params string[] command)
     {
-        string[] arguments = ["-l", $"127.0.0.1:{TestPorts.TakeForDoozerd(1)[0]}", "-d", scratch.Below("data"), .. options];
+        string[] arguments = [.. command, "-l", $"127.0.0.1:{TestPorts.TakeForDoozerd(1)[0]}", "-d", scratch.Below("data")];
         return SiloCommandLine.Read(SiloCommandLine.Create().Parse(arguments), TestSettings.Of());
     }
 

@@ -72,7 +72,7 @@ public sealed class SeveralStoresTests
         var backup = Path.Combine(cluster.Root, "backup");
         await SucceedAsync(cluster.Uri, "--store", "default", "backup", backup);
 
-        await ReplaceClusterAsync(cluster, lostDisks: [0], "--restore", backup);
+        await ReplaceClusterAsync(cluster, lostDisks: [0], "restore", backup, "--all-stopped");
         await PutAsync(cluster.Uri, "a");
 
         var stale = await Programs.RunAsync(Programs.Doozer, ["--store", "a", "set", "/name", "1000", "stale"], uri: cluster.Uri);
@@ -137,19 +137,20 @@ public sealed class SeveralStoresTests
 
         var backup = Path.Combine(cluster.Root, "backup");
         await SucceedAsync(cluster.Uri, "backup", "--all", backup);
-        await ReplaceClusterAsync(cluster, lostDisks: [0, 1, 2, 3, 4], "--restore", backup);
+        await ReplaceClusterAsync(cluster, lostDisks: [0, 1, 2, 3, 4], "restore", backup);
         await RequireSpreadAndWholeAsync(cluster);
 
         var survivor = (await SucceedAsync(cluster.Nodes[0].Uri, "self")).Trim();
-        await ReplaceClusterAsync(cluster, lostDisks: [1, 2, 3, 4], "--recover", "--yes", survivor);
+        await ReplaceClusterAsync(cluster, lostDisks: [1, 2, 3, 4], "recover", "--yes", survivor);
         await RequireSpreadAndWholeAsync(cluster);
     }
 
-    private static async Task ReplaceClusterAsync(DoozerdCluster cluster, int[] lostDisks, params string[] options)
+    private static async Task ReplaceClusterAsync(DoozerdCluster cluster, int[] lostDisks, params string[] command)
     {
         await Task.WhenAll(cluster.Nodes.Select(node => node.KillAsync()));
         Array.ForEach(lostDisks, cluster.Wipe);
-        cluster.Replace(0, options);
+        var result = await cluster.RunCommandAsync(0, command);
+        Assert.True(result.ExitCode == 0, result.Error);
         await cluster.Nodes[0].StartAsync();
         await Task.WhenAll(cluster.Nodes.Skip(1).Select(node => node.StartAsync()));
     }

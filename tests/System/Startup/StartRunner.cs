@@ -132,7 +132,7 @@ internal sealed class StartRunner(HostKind host, string first) : IDisposable
             ? ["-l", NodeSetup.Join(_ports[..1]), "-a", NodeSetup.Join(_ports)]
             : ["--silo", RegistersAt(_ports[0]), "--silos", RegistersAt(_ports)];
         var settings = SiloCommandLine.Read(SiloCommandLine.Create().Parse([.. command, .. node]), TestSettings.Of());
-        return DirectoryPreparation.RunOfflineAsync(settings, default);
+        return DirectoryPreparation.RunAsync(settings, default);
     }
 
     private async Task<IAsyncDisposable?> StartPeerAsync(PeerKind kind, string name)

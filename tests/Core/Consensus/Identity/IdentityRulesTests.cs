@@ -84,15 +84,15 @@ public sealed class IdentityRulesTests
         Assert.Equal(expected, IdentityRules.IsBootstrapNode(hasRecord, hasCluster, mustJoin));
 
     [Theory]
-    [InlineData("old", nameof(IdentityReason.ClusterIsRunning))]
-    [InlineData("old~7", nameof(IdentityReason.AlreadyRecovered))]
-    public void Recover_SurvivorIsAMajority_DoesNotRecover(string cluster, string reason)
+    [InlineData("old")]
+    [InlineData("old~7")]
+    public void Recover_SurvivorIsAMajority_DoesNotRecover(string cluster)
     {
         var self = NodeId.Parse("A");
 
         var decision = IdentityRules.Recover(new(ClusterIncarnation.Parse(cluster), self, [], [self]), []);
 
-        Assert.Equal((IdentityOutcome.Refuse, reason), (decision.Outcome, $"{decision.Reason}"));
+        Assert.Equal((IdentityOutcome.Refuse, IdentityReason.ClusterIsRunning), (decision.Outcome, decision.Reason));
     }
 
     private static ClusterFacts Established(string id) => new(ClusterIncarnation.Parse(id), 3, false, HasQuorum: true);

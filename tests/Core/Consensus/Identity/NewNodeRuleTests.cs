@@ -71,21 +71,6 @@ public sealed class NewNodeRuleTests
     public void AwaitsClaim_NewNodeWithoutASource_Holds(bool isNew, bool hasSource, bool expected) =>
         Assert.Equal(expected, IdentityRules.AwaitsClaim(isNew, hasSource));
 
-    [Theory]
-    [InlineData("x", null, false, false)]
-    [InlineData("x~5", null, false, true)]
-    [InlineData("x~5", null, true, false)]
-    [InlineData("x~5", "a", false, false)]
-    [InlineData("x~5", "b", true, true)]
-    public void RecoverOption_LeftAfterARecovery_NeedsANewConfirmation(string cluster, string? confirmed, bool canAsk, bool isLeft) =>
-        Assert.Equal(isLeft, IdentityRules.IsLeftoverRecover(ClusterIncarnation.Parse(cluster), A, confirmed, canAsk));
-
-    [Theory]
-    [InlineData("monday", true)]
-    [InlineData("sunday", false)]
-    public void RestoreOption_NamesTheRestoredBackup_IsALeftover(string restored, bool isLeftover) =>
-        Assert.Equal(isLeftover, IdentityRules.IsLeftoverRestore(restored, "monday"));
-
     [Fact]
     public void IsDuplicate_AnotherProcessUsesTheId_Holds()
     {

@@ -56,7 +56,7 @@ public sealed class ReplacementRuleTests
         DamagedNode[] nodes =
         [
             Self with { ClusterId = null }, Self with { HasDamagedCopy = true }, Self with { IsClusterOver = true },
-            Self with { IsRestoring = true }, Self with { HasDoubtfulSettings = true }, Self with { ListsOthers = false },
+            Self with { HasDoubtfulSettings = true }, Self with { ListsOthers = false },
             Self with { SpareBytes = -1 }, Self with { ClusterName = "other" }, Self with { ClusterId = "predecessor" },
         ];
 

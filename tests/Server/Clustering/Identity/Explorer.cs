@@ -102,7 +102,7 @@ internal sealed class Explorer(InjectedBug bug = InjectedBug.None)
             yield break;
         }
 
-        // A new disk, with the usual command, without -a, with --restore left in, or with both mistakes.
+        // A new disk, with the usual command, without -a, after another restore, or with both mistakes.
         var replaced = world.ReplaceDisk(index);
         var forgetful = replaced.With(index, replaced[index] with { HasList = false });
         yield return replaced;
@@ -110,7 +110,7 @@ internal sealed class Explorer(InjectedBug bug = InjectedBug.None)
         yield return Nodes.Restore(replaced, index);
         yield return Nodes.Restore(forgetful, index);
 
-        // The present disk or the old one, each also with --recover.
+        // The present disk or the old one, each also after a recovery.
         var swapped = world.With(index, new Machine(machine.Spare, machine.Disk));
         if (machine.Spare.Cluster != 0)
         {

@@ -52,12 +52,12 @@ internal sealed class NodeModel(InjectedBug bug)
         return next;
     }
 
-    /// <summary>Starts a node that has an empty disk with <c>--restore</c>.</summary>
+    /// <summary>Restores a backup onto the empty disk of a node, and starts it.</summary>
     public World Restore(World world, int index) =>
         IdentityRules.Restore(Peers(world, index)).Outcome != IdentityOutcome.Continue ? world.With(index, Phase.Stopped)
         : world.Create(index, world[index].HasList ? World.Restored : World.RestoredWithoutList);
 
-    /// <summary>Starts a node with <c>--recover</c> and a confirmation that is valid for its disk.</summary>
+    /// <summary>Recovers a node with a confirmation that is valid for its disk, and starts it.</summary>
     public World Recover(World world, int index)
     {
         var disk = world[index].Disk;

@@ -88,6 +88,10 @@ internal sealed class DoozerdCluster : IAsyncDisposable
     /// <summary>Creates a new process for a stopped node, optionally with additional options.</summary>
     public void Replace(int index, params string[] options) => Nodes[index] = Create(index, options);
 
+    /// <summary>Runs a command of doozerd, such as <c>recover</c>, with the options of a stopped node.</summary>
+    public Task<ProgramResult> RunCommandAsync(int index, params string[] command) =>
+        Programs.RunAsync(Programs.Doozerd, [.. command, .. ArgumentsOf(index, [])]);
+
     /// <summary>Returns a node's data directory.</summary>
     public string DataOf(int index) => Path.Combine(Root, $"n{index}");
 
@@ -123,13 +127,19 @@ internal sealed class DoozerdCluster : IAsyncDisposable
         await board.WaitUntilAgreedAsync(TimeSpan.FromSeconds(60), default);
     }
 
-    private DoozerdProcess Create(int index, params string[] options)
+    private string[] ArgumentsOf(int index, string[] options)
     {
         var address = _plan.Addresses[index];
         var web = index == 0 && _plan.Web is { } port ? $"{address.Host}:{port}" : "false";
         var attach = _plan.Addresses.Count == 1 ? [] : _plan.Addresses.SelectMany(other => new[] { "-a", $"{other}" });
         string[] arguments = ["-l", $"{address}", "-w", web, "-d", DataOf(index), .. attach, .. _plan.Options, .. options];
-        var node = new DoozerdProcess(address.Host, address.Port, _plan.Arguments?.Invoke(address, DataOf(index)) ?? arguments)
+        return _plan.Arguments?.Invoke(address, DataOf(index)) ?? arguments;
+    }
+
+    private DoozerdProcess Create(int index, params string[] options)
+    {
+        var address = _plan.Addresses[index];
+        var node = new DoozerdProcess(address.Host, address.Port, ArgumentsOf(index, options))
         {
             Wrapper = _plan.Wrapper(index),
             LogFile = Path.Combine(Root, $"n{index}.log"),
