@@ -166,8 +166,10 @@ public sealed class FollowerTests
 
         async Task ObserveAsync(IGrainCallContext context)
         {
+            // Orleans clears a request's arguments when the call ends.
+            var isDelivery = OrleansInternals.FindBatch(context) is not null;
             await context.Invoke();
-            if (OrleansInternals.FindBatch(context) is not null)
+            if (isDelivery)
             {
                 Assert.Null(context.Result);
                 Interlocked.Increment(ref calls);

@@ -364,7 +364,7 @@ public sealed class QueueStateTests
             _state.Sweep(_now);
 
             // The other stream's call is still open, and gets a record.
-            Assert.Equal([lookups[0]], TakeDue().Where(work => work is not Blockage));
+            Assert.Equal([lookups[0] with { Revision = null }], TakeDue().Where(work => work is not Blockage));
         }
     }
 
