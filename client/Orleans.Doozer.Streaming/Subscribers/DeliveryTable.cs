@@ -24,6 +24,9 @@ internal sealed class HandlerRun(Task<Receipt> receipt, long startedAt)
     /// <summary>Gets or sets how many of the batch's followers the same call has handled so far.</summary>
     public int HandledFollowers { get; set; }
 
+    /// <summary>Gets or sets whether a later call reports this run's result.</summary>
+    public bool IsClaimed { get; set; }
+
     public bool IsHandled => receipt is { IsCompletedSuccessfully: true, Result.IsHandled: true };
 }
 
@@ -44,6 +47,7 @@ internal sealed class DeliveryTable([FromKeyedServices(DoozerClock.ServiceKey)] 
     {
         if (_unreported.TryRemove(KeyOf(batch), out var run) || _runs.TryGetValue(KeyOf(batch), out run))
         {
+            run.IsClaimed = true;
             return run;
         }
 
@@ -82,6 +86,12 @@ internal sealed class DeliveryTable([FromKeyedServices(DoozerClock.ServiceKey)] 
     /// <summary>Keeps the failure of a follower for its own call, which reports it once.</summary>
     public void KeepUnreported(DoozerStreamBatch batch, HandlerRun run)
     {
+        // In a reentrant grain, that call can arrive while the follower is running.
+        if (run.IsClaimed)
+        {
+            return;
+        }
+
         _unreported[KeyOf(batch)] = run;
         ExpireAsync(_unreported, KeyOf(batch), run).Ignore();
     }

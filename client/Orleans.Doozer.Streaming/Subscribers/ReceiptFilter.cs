@@ -143,7 +143,8 @@ internal sealed class ReceiptFilter(
     private void Defer(IGrainContext activation, DoozerStreamBatch follower, HandlerRun run)
     {
         // Orleans does this for an exception that leaves a call. The batch's own call then reaches a new activation.
-        if (run.Receipt.Exception?.InnerException is InconsistentStateException conflict)
+        if (run.Receipt.Exception?.InnerException is InconsistentStateException conflict
+            && services.GetRequiredService<OrleansInternals>().IsOwnConflict(conflict))
         {
             activation.Deactivate(new(DeactivationReasonCode.ApplicationError, conflict, conflict.Message));
             return;

@@ -137,6 +137,25 @@ public sealed class FollowerTests
         Assert.Equal(0, lateRuns);
     }
 
+    [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task Backlog_CalledGrainHasAConflict_SubscriberKeepsItsActivation()
+    {
+        int[] conflicting = [60, 121, 182];
+        var activations = 0;
+        await using var application = new StreamApplication();
+        await application.StartAsync();
+        application.Inbox.Activate = () => Task.FromResult(Interlocked.Increment(ref activations));
+        var other = application.Cluster.ClusterClient.GetGrain<IConflictingGrain>(Key);
+
+        await DrainAsync(application, application.StreamOf(Key), number =>
+            conflicting.Contains(number) && _runs.Count(run => run == number) == 1 ? other.WriteAsync() : Task.CompletedTask);
+
+        await application.UntilFilesAsync(queued: 0);
+        Assert.Equal(Enumerable.Range(0, Events).Concat(conflicting).Order(), _runs);
+        Assert.Equal(1, activations);
+    }
+
     [Theory]
     [Trait(Tier.Name, Tier.Ci)]
     [InlineData("incoming, before")]
@@ -188,6 +207,23 @@ public sealed class FollowerTests
         Assert.Null(table.Find(CreateBatch(delivery: 1)));
         Assert.Same(failure, table.Find(CreateBatch(delivery: 2)));
         Assert.Null(table.Find(CreateBatch(delivery: 2)));
+    }
+
+    [Fact]
+    public void Table_FollowerFailsWhileItsOwnCallWaits_RunsTheHandlerForTheRetry()
+    {
+        var table = new DeliveryTable(new FakeTimeProvider());
+        var follower = CreateBatch(delivery: 2);
+        var handler = new TaskCompletionSource<Receipt>();
+        var run = new HandlerRun(handler.Task, startedAt: 0);
+        table.Add(follower, run);
+        Assert.Same(run, table.Find(follower));
+
+        handler.SetException(new InvalidOperationException());
+        table.Complete(follower, run);
+        table.KeepUnreported(follower, run);
+
+        Assert.Null(table.Find(follower));
     }
 
     [Fact]

@@ -69,6 +69,16 @@ public sealed class DecliningSubscriber : Grain, IDecliningSubscriber
     }
 }
 
+public interface IConflictingGrain : IGrainWithStringKey
+{
+    Task WriteAsync();
+}
+
+public sealed class ConflictingGrain : Grain, IConflictingGrain
+{
+    public Task WriteAsync() => throw new Storage.InconsistentStateException("stale");
+}
+
 public interface IGuidSubscriber : IGrainWithGuidKey;
 
 [ImplicitStreamSubscription(StreamApplication.Guids)]
