@@ -9,9 +9,8 @@ using Xunit.Abstractions;
 
 namespace Orleans.Doozer.Integration.Tests;
 
-/// <summary>Restarts the replicas of leaders and followers under load. It runs alone, because it measures the heap.</summary>
-[Collection(nameof(ForcedDeactivationTests))]
-[CollectionDefinition(nameof(ForcedDeactivationTests), DisableParallelization = true)]
+/// <summary>Restarts the replicas of leaders and followers under load.</summary>
+[Collection(nameof(Alone))]
 public sealed class ForcedDeactivationTests(ITestOutputHelper output)
 {
     private const int Nodes = 3;

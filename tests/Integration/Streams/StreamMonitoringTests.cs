@@ -12,6 +12,7 @@ using Orleans.Doozer.Integration.Tests;
 namespace Orleans.Doozer.Streaming.Tests;
 
 /// <summary>Observes queues that no silo reads.</summary>
+[Collection(nameof(Alone))]
 [Trait(Tier.Name, Tier.Ci)]
 public sealed class StreamMonitoringTests : IsolatedStoreTest
 {
@@ -112,7 +113,7 @@ public sealed class StreamMonitoringTests : IsolatedStoreTest
             ShouldListenTo = source => source.Name == "Orleans.Doozer.Client",
             Sample = (ref options) =>
             {
-                // This is a parent-based sampler. It creates no activity, because that would affect concurrent tests.
+                // This is a parent-based sampler that creates no activity.
                 var isRecorded = options.Parent == default || options.Parent.TraceFlags.HasFlag(ActivityTraceFlags.Recorded);
                 if (options.Name.EndsWith(" traced", StringComparison.Ordinal))
                 {

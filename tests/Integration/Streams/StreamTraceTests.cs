@@ -1,9 +1,11 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Orleans.Doozer.Integration.Tests;
 using static Orleans.Doozer.Streaming.Tests.StreamApplication;
 
 namespace Orleans.Doozer.Streaming.Tests;
 
+[Collection(nameof(Alone))]
 [Trait(Tier.Name, Tier.Ci)]
 public sealed class StreamTraceTests : IDisposable
 {
@@ -17,7 +19,7 @@ public sealed class StreamTraceTests : IDisposable
         {
             ShouldListenTo = source => source.Name.Contains("Orleans", StringComparison.Ordinal),
 
-            // Other traces belong to concurrent tests.
+            // Other traces belong to background work.
             Sample = (ref options) =>
                 options.Parent.TraceId == _trace ? ActivitySamplingResult.AllDataAndRecorded : ActivitySamplingResult.None,
             ActivityStopped = _spans.Enqueue,
