@@ -104,14 +104,14 @@ public sealed class ContractSerializationTests : IDisposable
         _ => Construct(type),
     };
 
-    private Array CreateArray(Type item)
+    private Array CreateArray(Type item, object? value = null)
     {
         var array = Array.CreateInstance(item, 1);
-        array.SetValue(Create(item), 0);
+        array.SetValue(value ?? Create(item), 0);
         return array;
     }
 
-    private object Construct(Type type)
+    private object Construct(Type type, bool isNested = false)
     {
         var constructor = type.GetConstructors(Members)
             .Where(each => each.GetParameters().All(other => other.ParameterType != type))
@@ -122,7 +122,15 @@ public sealed class ContractSerializationTests : IDisposable
                 type.GetField($"<{each.Name}>k__BackingField", Members)?.IsDefined(typeof(NonSerializedAttribute)) != true);
         foreach (var property in properties)
         {
-            property.SetValue(value, Create(property.PropertyType));
+            // A contract that has an array of its own type gets one level of it.
+            if (property.PropertyType.GetElementType() != type)
+            {
+                property.SetValue(value, Create(property.PropertyType));
+            }
+            else if (!isNested)
+            {
+                property.SetValue(value, CreateArray(type, Construct(type, isNested: true)));
+            }
         }
 
         return value;
