@@ -1,9 +1,11 @@
 using System.CommandLine;
 using System.Globalization;
+using Microsoft.Extensions.DependencyInjection;
 using Orleans.Doozer.Benchmarks.Compare;
 using Orleans.Doozer.Benchmarks.Providers;
 using Orleans.Doozer.Benchmarks.Servers;
 using Orleans.Doozer.Benchmarks.Streams;
+using Orleans.Storage;
 
 namespace Orleans.Doozer.Benchmarks.CommandLine;
 
@@ -25,6 +27,7 @@ internal static class AlternateCommand
     private static readonly Option<int> Turns = new("--turns") { Description = "A round", DefaultValueFactory = _ => 16 };
     private static readonly Option<int> Size = new("--size") { Description = "A turn", DefaultValueFactory = _ => 1_500 };
     private static readonly Option<bool> Gzip = new("--gzip") { Description = "Compresses the states of every system" };
+    private static readonly Option<bool> Binary = new("--binary") { Description = "Adds silos with Orleans' binary serializer" };
     private static readonly Option<string?> Redis3 = new("--redis3") { Description = "The redis-server of redis3; 7.2 or later" };
     private static readonly Option<string> Load = new Option<string>("--load")
     {
@@ -54,7 +57,7 @@ internal static class AlternateCommand
     {
         var command = new Command("alternate", "State writes or streams in short turns: throughput, CPU time and memory")
         {
-            Load, Systems, Other, StreamCounts, Gzip, Rounds, Turns, Size, Redis3,
+            Load, Systems, Other, StreamCounts, Gzip, Binary, Rounds, Turns, Size, Redis3,
         };
         command.SetAction(CompareAsync);
         return [command, CreateSilosCommand()];
@@ -67,7 +70,7 @@ internal static class AlternateCommand
         var home = new Argument<string>("directory");
         var command = new Command("alternate-silos", "Run the silos of the alternate command")
         {
-            system, connection, home, Load, Gzip,
+            system, connection, home, Load, Gzip, Binary,
         };
         command.SetAction(async (parsed, cancellationToken) =>
         {
@@ -98,12 +101,18 @@ internal static class AlternateCommand
         }
 
         var isText = parsed.GetValue(Load) == Text;
-        var silos = new ProviderSilos(system, connection, parsed.GetValue(Gzip) ? StateForm.Compressed : StateForm.Default);
+        var silos = new ProviderSilos(system, connection, parsed.GetValue(Gzip) ? StateForm.Compressed : StateForm.Default)
+        {
+            Configure = parsed.GetValue(Binary) ? UseBinarySerializer : null,
+        };
         await silos.StartAsync(cancellationToken);
         var workload = new ProviderWorkload(silos, cancellationToken);
         await workload.RewriteAsync(WarmUpWrites, isText);
         return (writes, _) => workload.RewriteAsync(writes, isText);
     }
+
+    private static void UseBinarySerializer(ISiloBuilder silo) =>
+        silo.Services.AddSingleton<IGrainStorageSerializer, OrleansGrainStorageSerializer>();
 
     private static async Task CompareAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
@@ -169,6 +178,11 @@ internal static class AlternateCommand
             columns.Add(new("Other", ProviderSystem.Embedded, Path.GetFullPath(other)));
         }
 
+        if (parsed.GetValue(Binary))
+        {
+            columns.Add(new("Binary", ProviderSystem.Embedded, LoadProgram.Self.File) { IsBinary = true });
+        }
+
         return columns;
     }
 
@@ -210,6 +224,8 @@ internal static class AlternateCommand
 
         public string Name => name;
 
+        public bool IsBinary { get; init; }
+
         private IEnumerable<int> ProcessIds => _servers!.ProcessIds.Append(_silos!.Id);
 
         public async Task StartAsync(ParseResult parsed, CancellationToken cancellationToken)
@@ -219,6 +235,7 @@ internal static class AlternateCommand
             var silos = new LoadProgram(program) { Variables = ProvidersCommand.ApplicationVariables };
             _silos = await silos.With("alternate-silos", system, connection, _servers.Home)
                 .With(Load.Name, parsed.GetRequiredValue(Load), $"{Gzip.Name}={parsed.GetValue(Gzip)}")
+                .With($"{Binary.Name}={IsBinary}")
                 .StartAsync(cancellationToken);
         }
 
