@@ -96,6 +96,11 @@ internal sealed class ModelReader(StreamWorld world)
             return false;
         }
 
+        if (_watchedThrough.Value < world.Store.OldestRevision)
+        {
+            return false;
+        }
+
         var changes = world.Store.Watch(_watchedThrough).Take(world.Random.Next(1, 20));
         foreach (var change in changes.TakeWhile(_ => !_watched.NeedsRead))
         {

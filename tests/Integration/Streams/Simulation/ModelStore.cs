@@ -21,7 +21,10 @@ internal sealed class ModelStore(Random random)
 
     public void Append(DoozerEntry file) => Apply(new DoozerWrite(WriteKind.Set, file.Path, file.Value));
 
-    /// <summary>Returns what a watch of the queue receives after a revision. A restore sends nothing.</summary>
+    /// <summary>Gets the revision at which the history starts. A watch from an older one fails as too late.</summary>
+    public long OldestRevision => _states[0].Revision;
+
+    /// <summary>Returns what a watch of the queue receives after a revision.</summary>
     public List<DoozerEvent> Watch(Revision after) =>
         _changes.FindAll(change => change.Revision > after && change.Path.StartsWith(Batches.Queue, StringComparison.Ordinal));
 
