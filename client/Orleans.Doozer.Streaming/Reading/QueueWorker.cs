@@ -15,7 +15,7 @@ internal sealed class QueueWorker(IServiceProvider services, StreamStore store, 
         new(OrleansInternals.FindRecordStorage(services, store.Provider), store);
 
     private readonly SubscriberCaller _caller = new(services, store.Provider);
-    private readonly FollowerMonitor _monitor = new(services, store);
+    private readonly FollowerMonitor _monitor = new(services, store, log);
     private readonly SubscriberLocator _locator =
         new(services.GetRequiredService<IGrainFactory>(), services.GetRequiredService<IClusterMembershipService>(), store.Time);
 

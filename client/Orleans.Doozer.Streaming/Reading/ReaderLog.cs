@@ -69,6 +69,8 @@ internal sealed partial class ReaderLog(ILogger logger, StreamFiles files, strin
     public void NotificationFailed(FailedAttempt attempt, Exception exception) =>
         LogNotificationFailed(logger, exception, attempt.Subscription.Subscriber);
 
+    public void ProgressUnknown(GrainId subscriber, Exception exception) => LogProgressUnknown(logger, exception, subscriber);
+
     public void FilterFailed(StreamId stream, Exception exception)
     {
         var level = _filters.NextLevel();
@@ -158,4 +160,7 @@ internal sealed partial class ReaderLog(ILogger logger, StreamFiles files, strin
 
     [LoggerMessage(EventId = 14, Message = "Events of the stream {Stream} wait for room, and do not fail: {Reason}.")]
     private static partial void LogNoRoom(ILogger logger, LogLevel level, StreamId stream, string reason);
+
+    [LoggerMessage(15, LogLevel.Debug, "The silo of {Subscriber} did not report the progress of a slow call.")]
+    private static partial void LogProgressUnknown(ILogger logger, Exception exception, GrainId subscriber);
 }

@@ -8,7 +8,7 @@ namespace Orleans.Doozer.Streaming;
 /// Asks the subscriber's silo how far a slow call has come. A follower that hangs also blocks its grain's mailbox, so the batches
 /// before it would otherwise time out in its place.
 /// </summary>
-internal sealed class FollowerMonitor(IServiceProvider services, StreamStore store)
+internal sealed class FollowerMonitor(IServiceProvider services, StreamStore store, ReaderLog log)
 {
     private static readonly TimeSpan FirstPause = DeliveryTable.SlowTime * 1.25;
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(5);
@@ -55,6 +55,7 @@ internal sealed class FollowerMonitor(IServiceProvider services, StreamStore sto
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
             // The question is repeated, and the call itself reports a silo that stays unreachable.
+            log.ProgressUnknown(subscriber, exception);
             return null;
         }
     }

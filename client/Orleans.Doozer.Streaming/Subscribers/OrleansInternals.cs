@@ -32,7 +32,6 @@ internal sealed class OrleansInternals
     private readonly MethodInvoker _pubSub;
     private readonly Type _siloControl;
     private readonly MethodInvoker _sendCommand;
-    private readonly PropertyInfo _isSourceActivation;
 
     /// <exception cref="MissingMemberException">Orleans lacks a type or member.</exception>
     public OrleansInternals(Assembly streaming, Assembly core)
@@ -60,8 +59,6 @@ internal sealed class OrleansInternals
             _siloControl, "SendControlCommandToProvider", typeof(Task<object>),
             typeof(string), typeof(int), typeof(object), typeof(CancellationToken));
         _sendCommand = MethodInvoker.Create(sendCommand.MakeGenericMethod(typeof(PersistentStreamProvider)));
-
-        _isSourceActivation = FindProperty(typeof(InconsistentStateException), "IsSourceActivation");
     }
 
     public static OrleansInternals Create() => new(typeof(IBatchContainer).Assembly, typeof(IManagementGrain).Assembly);
@@ -92,9 +89,6 @@ internal sealed class OrleansInternals
             ?? services.GetKeyedService<IGrainStorage>(ProviderConstants.DEFAULT_PUBSUB_PROVIDER_NAME);
         return storage as IDoozerGrainStorage;
     }
-
-    /// <summary>Determines whether the running grain has raised a conflict itself, and not a grain that it has called.</summary>
-    public bool IsOwnConflict(InconsistentStateException conflict) => (bool)_isSourceActivation.GetValue(conflict)!;
 
     public IStreamPubSub GetPubSub(IServiceProvider services, StreamPubSubType type) =>
         (IStreamPubSub)_pubSub.Invoke(services.GetRequiredService(_runtime), type)!;
@@ -143,10 +137,6 @@ internal sealed class OrleansInternals
 
     private static Type FindType(Assembly assembly, string name) =>
         assembly.GetType(name) ?? throw new MissingMemberException($"Type '{name}' not found.");
-
-    private static PropertyInfo FindProperty(Type type, string name) =>
-        type.GetProperty(name, BindingFlags.Instance | BindingFlags.NonPublic)
-        ?? throw new MissingMemberException(type.FullName, name);
 
     private static MethodInfo FindMethod(Type type, string name, Type result, params Type[] parameters)
     {

@@ -135,6 +135,7 @@ public sealed class FollowerTests
         await application.UntilFilesAsync(queued: 0);
         Assert.Equal(last.Length, ended.Count);
         Assert.Equal(0, lateRuns);
+        Assert.Equal(Enumerable.Range(0, Events).Concat(hasConflict ? last : []).Order(), _runs);
     }
 
     [Fact]
@@ -194,6 +195,19 @@ public sealed class FollowerTests
                 Interlocked.Increment(ref calls);
             }
         }
+    }
+
+    [Fact]
+    public void Conflict_ReachesAnotherSilo_HasTheCountOnlyForTheCallOfTheFirstBatch()
+    {
+        var first = CreateBatch(delivery: 1);
+        var thrown = Assert.Throws<InconsistentStateException>(
+            () => FollowerConflict.ThrowIfConflict(new InconsistentStateException("stale"), first, handledFollowers: 3));
+
+        var received = Batches.Serializer.Deserialize<Exception>(Batches.Serializer.SerializeToArray<Exception>(thrown))!;
+
+        Assert.Equal(3, FollowerConflict.FindHandledFollowers(received, first));
+        Assert.Null(FollowerConflict.FindHandledFollowers(received, CreateBatch(delivery: 5)));
     }
 
     [Fact]
