@@ -25,42 +25,62 @@ internal sealed class Watcher
         var node = _random.Pick(_world.Nodes);
         if (node.HasState && !node.Frozen)
         {
-            node.TryReadOld(() => ReadPage(node));
+            node.TryReadOld(() => _next = ReadPage(node, _next));
+            StartSlowRead(node);
         }
 
         _world.Queue.After(_random.Between(5_000, 100_000), Poll);
     }
 
-    private void ReadPage(SimNode node)
+    private void StartSlowRead(SimNode node)
+    {
+        if (!_world.HasOldValueFiles)
+        {
+            return;
+        }
+
+        var history = node.Replica!.Machine!.History;
+        var from = _random.Between(history.Oldest.Value, history.Head.Value + 1);
+        node.LoadSlowly(new(from), () =>
+        {
+            if (node.HasState)
+            {
+                node.TryReadOld(() => ReadPage(node, from));
+            }
+        });
+    }
+
+    /// <summary>Checks a page, and returns the revision that follows it.</summary>
+    private long ReadPage(SimNode node, long next)
     {
         var history = node.Replica!.Machine!.History;
         var late = _world.InjectedBug == InjectedBug.WatchResumesOneLate ? 1 : 0;
-        var page = history.Read(new(_next + late), (int)_random.Between(1, 20));
+        var page = history.Read(new(next + late), (int)_random.Between(1, 20));
         if (page.TooLate)
         {
             SimFailure.Require(
-                _next < history.Oldest.Value,
-                "history", $"node {node.Index} reported revision {_next} as compacted, but retains {history.Oldest}");
-            _next = _random.Between(history.Oldest.Value, history.Head.Value + 1);
-            return;
+                next < history.Oldest.Value,
+                "history", $"node {node.Index} reported revision {next} as compacted, but retains {history.Oldest}");
+            return _random.Between(history.Oldest.Value, history.Head.Value + 1);
         }
 
         foreach (var change in page.Events)
         {
-            var expected = _world.Checker.Model.Events[(int)(_next - _world.Checker.Model.FirstRevision - 1)];
+            var expected = _world.Checker.Model.Events[(int)(next - _world.Checker.Model.FirstRevision - 1)];
             SimFailure.Require(
-                change.Revision.Value == _next && expected.Revision == _next && change.Path == expected.Path
+                change.Revision.Value == next && expected.Revision == next && change.Path == expected.Path
                 && Kind(change.Kind) == expected.Kind && Encoding.UTF8.GetString(change.Value.Span) == expected.Value,
                 "history", $"node {node.Index} delivered {change.Kind} {change.Path} at {change.Revision} instead of {expected}");
             SimFailure.Require(
                 ModelStamp.Of(change) == expected.Stamp, "stamp",
                 $"node {node.Index}: {change.Path} at {change.Revision} has {ModelStamp.Of(change)}, not {expected.Stamp}");
-            _next++;
+            next++;
         }
 
         SimFailure.Require(
-            page.Next.Value == _next || page.Events.Count == 0,
-            "history", $"node {node.Index} reported the next revision as {page.Next} instead of {_next}");
+            page.Next.Value == next || page.Events.Count == 0,
+            "history", $"node {node.Index} reported the next revision as {page.Next} instead of {next}");
+        return next;
     }
 
     private static WriteKind Kind(DoozerEventKind kind) => kind switch

@@ -8,11 +8,15 @@ internal sealed partial class SimNode
 {
     private const long PassPermille = 100;
     private const long MoveBackPermille = 10;
+    private const int SlowReadRevisions = 20;
+    private const long SlowValueUs = 50_000;
+    private const long KeepUs = 500_000;
     private readonly DeterministicRandom _archiveRandom;
     private ValueArchive? _archive;
     private History? _archived;
     private int _savesInProgress;
     private bool _hasLostValues;
+    private bool _isLoading;
 
     /// <summary>Runs a read of the history. Returns false if it has failed because a scratch file has.</summary>
     public bool TryReadOld(Action read)
@@ -28,6 +32,38 @@ internal sealed partial class SimNode
         }
     }
 
+    /// <summary>
+    /// Loads the old values of some changes one at a time, and then runs their read. The steps continue meanwhile, and can trim,
+    /// purge or replace the history, but no value moves. It does nothing if the changes are in memory, or during another load.
+    /// </summary>
+    public void LoadSlowly(Revision from, Action read)
+    {
+        if (_archive is null || _isLoading || from > _archive.MovedThrough)
+        {
+            return;
+        }
+
+        _isLoading = true;
+        var cells = NeededCells.OfChanges(Replica!.Machine!.History, from, SlowReadRevisions, _ => true).GetEnumerator();
+        var filled = new List<ValueCell>();
+        FillNext();
+
+        void FillNext()
+        {
+            if (cells.MoveNext() && cells.Current.TryFill())
+            {
+                filled.Add(cells.Current);
+                RunLater(_archiveRandom.Between(0, SlowValueUs), FillNext);
+                return;
+            }
+
+            _isLoading = false;
+            _world.Trace.Add("slow-read", Index, detail: filled.Count);
+            read();
+            RunLater(_archiveRandom.Between(0, KeepUs), () => filled.ForEach(cell => cell.Empty()));
+        }
+    }
+
     /// <summary>Keeps the files open for a snapshot, and returns the action that ends that.</summary>
     public Action RetainOldValues()
     {
@@ -39,13 +75,14 @@ internal sealed partial class SimNode
     {
         _savesInProgress = 0;
         _hasLostValues = false;
+        _isLoading = false;
         _archived = null;
         _archive = _world.HasOldValueFiles ? new(() => new SimValueFile(_world, _archiveRandom), OnOldValuesLost) : null;
     }
 
     private void MoveOldValues()
     {
-        if (_archive is null || Replica?.Machine is not { } machine || !_archiveRandom.Chance(PassPermille))
+        if (_archive is null || _isLoading || Replica?.Machine is not { } machine || !_archiveRandom.Chance(PassPermille))
         {
             return;
         }
