@@ -123,7 +123,8 @@ record_staged() {
 confirm_cluster() {
   local created
   created=$(field '{.metadata.annotations.doozer/cluster}' "$storage")
-  [ -n "$created" ] || fail "$storage lacks the annotation doozer/cluster, so the new cluster's ID cannot be checked"
+  [ -n "$created" ] || fail "the new cluster's ID cannot be checked, because $storage lacks the annotation doozer/cluster;" \
+    "set it to the ID that the restore or recovery printed, and repeat the command"
   run_status --wait --timeout "${timeout}s" --cluster-id "$created"
   if [ "$job_phase" != Succeeded ]; then
     # An outage has the same exit code as another ID, so only a second failure, right after a healthy status, is a rejection.
