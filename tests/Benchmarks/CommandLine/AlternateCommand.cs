@@ -158,7 +158,7 @@ internal static class AlternateCommand
         }
 
         var counts = parsed.GetRequiredValue(StreamCounts).Select(count => LoadOptions.AtLeast(1, "--streams", count));
-        return [.. counts.Select(count => new Row($"Events on {count:N0} streams", operations, count))];
+        return [.. counts.Select(count => new Row($"Events (streams: {count:N0})", operations, count))];
     }
 
     private static List<Column> ListColumns(ParseResult parsed)
