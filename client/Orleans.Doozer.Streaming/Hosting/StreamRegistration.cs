@@ -50,6 +50,7 @@ internal sealed record StreamRegistration(string Name)
         services.TryAddSingleton(_ => OrleansInternals.Create());
         services.TryAddSingleton<BacklogMeter>();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IOutgoingGrainCallFilter, FollowerCountFilter>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IOutgoingGrainCallFilter, ConflictOriginFilter>());
         DeclaredStateFactory.AddTo(services);
         services.AddHostedService(provider => provider.GetRequiredService<BacklogMeter>());
         services.AddKeyedSingleton(name, (provider, _) => new SiloSurvey(provider, StoreOf(provider)));

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
+using Orleans.Storage;
 
 #pragma warning disable CA2007 // The handler must run on its grain's scheduler.
 
@@ -89,9 +90,9 @@ internal sealed class ReceiptFilter(
         _deliveries.Add(batch, run);
         try
         {
-            if (run.IsHandled && batch.Followers is not null && !HasFilterInTheWay(context))
+            if (run.IsHandled && batch.Followers is { } followers && !HasFilterInTheWay(context))
             {
-                await HandleFollowersAsync(context, batch, run);
+                await HandleFollowersAsync(context, followers, run);
             }
 
             await run.Receipt;
@@ -107,10 +108,10 @@ internal sealed class ReceiptFilter(
         _hasForeignFilter.Value || context.TargetContext.GrainInstance is IIncomingGrainCallFilter;
 
     /// <summary>Continues a call while the handlers neither wait nor fail. Another call would cost more than they do.</summary>
-    private async Task HandleFollowersAsync(IIncomingGrainCallContext context, DoozerStreamBatch batch, HandlerRun first)
+    private async Task HandleFollowersAsync(IIncomingGrainCallContext context, DoozerStreamBatch[] followers, HandlerRun first)
     {
         var run = first;
-        foreach (var follower in batch.Followers!)
+        foreach (var follower in followers)
         {
             if ((await run.Receipt).IsLast || time.GetElapsedTime(first.StartedAt) >= FollowerTime)
             {
@@ -126,9 +127,7 @@ internal sealed class ReceiptFilter(
             _deliveries.Complete(follower, run);
             if (!run.IsHandled)
             {
-                // A call of its own reports the failure, so that the reader attributes it to the right batch.
-                _deliveries.KeepUnreported(follower, run);
-                FollowerConflict.ThrowIfConflict(run.Receipt.Exception?.InnerException, batch, first.HandledFollowers);
+                Defer(context.TargetContext, follower, run);
                 return;
             }
 
@@ -138,6 +137,19 @@ internal sealed class ReceiptFilter(
                 return;
             }
         }
+    }
+
+    /// <summary>Leaves a follower's failure to a call of its own, so that the reader attributes it to the right batch.</summary>
+    private void Defer(IGrainContext activation, DoozerStreamBatch follower, HandlerRun run)
+    {
+        // Orleans does this for an exception that leaves a call. The batch's own call then reaches a new activation.
+        if (run.Receipt.Exception?.InnerException is InconsistentStateException conflict && ConflictOriginFilter.IsOwn(conflict))
+        {
+            activation.Deactivate(new(DeactivationReasonCode.ApplicationError, conflict, conflict.Message));
+            return;
+        }
+
+        _deliveries.KeepUnreported(follower, run);
     }
 
     private async Task<Receipt> HandleAsync(IIncomingGrainCallContext context, DoozerStreamBatch batch)

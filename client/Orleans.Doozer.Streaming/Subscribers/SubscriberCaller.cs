@@ -66,10 +66,6 @@ internal sealed class SubscriberCaller(IServiceProvider services, string provide
 
             return Answer.Handled with { Followers = batch.HandledFollowers };
         }
-        catch (Exception conflict) when (FollowerConflict.FindHandledFollowers(conflict, batch) is { } followers)
-        {
-            return Answer.Handled with { Followers = followers };
-        }
         catch (UnhandledEventsException receipt)
         {
             return new(receipt.HasHandler ? AnswerKind.Rejected : AnswerKind.NoHandler, receipt.Message);

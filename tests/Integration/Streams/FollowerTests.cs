@@ -147,7 +147,7 @@ public sealed class FollowerTests
         await using var application = new StreamApplication();
         await application.StartAsync();
         application.Inbox.Activate = () => Task.FromResult(Interlocked.Increment(ref activations));
-        var other = application.Cluster.ClusterClient.GetGrain<IConflictingGrain>(Key);
+        var other = application.Cluster.Node(0).Services.GetRequiredService<IGrainFactory>().GetGrain<IConflictingGrain>(Key);
 
         await DrainAsync(application, application.StreamOf(Key), number =>
             conflicting.Contains(number) && _runs.Count(run => run == number) == 1 ? other.WriteAsync() : Task.CompletedTask);
@@ -195,19 +195,6 @@ public sealed class FollowerTests
                 Interlocked.Increment(ref calls);
             }
         }
-    }
-
-    [Fact]
-    public void Conflict_ReachesAnotherSilo_HasTheCountOnlyForTheCallOfTheFirstBatch()
-    {
-        var first = CreateBatch(delivery: 1);
-        var thrown = Assert.Throws<InconsistentStateException>(
-            () => FollowerConflict.ThrowIfConflict(new InconsistentStateException("stale"), first, handledFollowers: 3));
-
-        var received = Batches.Serializer.Deserialize<Exception>(Batches.Serializer.SerializeToArray<Exception>(thrown))!;
-
-        Assert.Equal(3, FollowerConflict.FindHandledFollowers(received, first));
-        Assert.Null(FollowerConflict.FindHandledFollowers(received, CreateBatch(delivery: 5)));
     }
 
     [Fact]
