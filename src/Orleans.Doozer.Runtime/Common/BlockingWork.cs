@@ -61,6 +61,8 @@ internal sealed class BlockingWork : TaskScheduler
             }
         }
 
-        return TryExecuteTask(task);
+        // A task for which no thread could start has failed already, and is skipped.
+        _ = TryExecuteTask(task);
+        return true;
     }
 }
