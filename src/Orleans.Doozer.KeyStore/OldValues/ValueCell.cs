@@ -84,10 +84,6 @@ public sealed class ValueCell
         Empty();
     }
 
-    /// <summary>Ends the dependence on the segment. If its file is unreadable, the value is lost.</summary>
-    internal void MoveBack()
-    {
-        _ = TryFill();
-        _segment = null;
-    }
+    /// <summary>Ends the dependence on the segment. If the cell is empty, the value is lost.</summary>
+    internal void Detach() => _segment = null;
 }

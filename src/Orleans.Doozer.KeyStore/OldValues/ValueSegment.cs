@@ -41,7 +41,12 @@ internal sealed class ValueSegment(IValueFile file, Action<Revision> onLost)
     /// <summary>Records that its values belong to a state machine that has been replaced.</summary>
     public void Abandon() => Volatile.Write(ref _lastReplaced, 0);
 
-    public void MoveBack() => _cells.ForEach(static cell => cell.MoveBack());
+    /// <summary>Reads the values back until one fails, because the history then forgets all of them.</summary>
+    public void MoveBack()
+    {
+        _ = _cells.TrueForAll(static cell => cell.TryFill());
+        _cells.ForEach(static cell => cell.Detach());
+    }
 
     public void Close()
     {

@@ -189,8 +189,8 @@ internal sealed partial class OldValueMover : IAsyncDisposable
         if (_services.Journal.Space is not { IsFull: false, IsAmple: true, RoomBytes: >= MinRoomBytes } space)
         {
             // The journal needs the space. The memory budget counts the whole history, so the values fit.
-            StartPause();
             _archive.MoveBack();
+            StartPause();
             return;
         }
 

@@ -62,6 +62,21 @@ public sealed class ValueArchiveTests
     }
 
     [Fact]
+    public void MoveBack_FileIsUnreadable_ReadsAndReportsItOnce()
+    {
+        var cells = Enumerable.Range(0, 5).Select(_ => Write("/a")).ToList();
+        _archive.Move(_machine.History, _machine.LogBytes, Budget);
+        var file = Assert.Single(_files);
+        file.IsFailing = true;
+
+        _archive.MoveBack();
+
+        Assert.Equal([cells[^1].Revision], _lost);
+        Assert.False(cells[2].TryFill());
+        Assert.Equal(1, file.Reads);
+    }
+
+    [Fact]
     public void Files_WritesContinue_StopGrowingWithTheHistory()
     {
         var sizes = new List<long>();
