@@ -1,5 +1,6 @@
 using System.Text;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
@@ -25,35 +26,28 @@ internal sealed class Watcher
         var node = _random.Pick(_world.Nodes);
         if (node.HasState && !node.Frozen)
         {
-            node.TryReadOld(() => _next = ReadPage(node, _next));
-            StartSlowRead(node);
+            var history = node.Replica!.Machine!.History;
+            node.TryReadOld(() => _next = ReadPage(node, history, _next));
+            StartSlowRead(node, history);
         }
 
         _world.Queue.After(_random.Between(5_000, 100_000), Poll);
     }
 
-    private void StartSlowRead(SimNode node)
+    private void StartSlowRead(SimNode node, History history)
     {
         if (!_world.HasOldValueFiles)
         {
             return;
         }
 
-        var history = node.Replica!.Machine!.History;
         var from = _random.Between(history.Oldest.Value, history.Head.Value + 1);
-        node.LoadSlowly(new(from), () =>
-        {
-            if (node.HasState)
-            {
-                node.TryReadOld(() => ReadPage(node, from));
-            }
-        });
+        node.LoadSlowly(history, new(from), () => ReadPage(node, history, from));
     }
 
     /// <summary>Checks a page, and returns the revision that follows it.</summary>
-    private long ReadPage(SimNode node, long next)
+    private long ReadPage(SimNode node, History history, long next)
     {
-        var history = node.Replica!.Machine!.History;
         var late = _world.InjectedBug == InjectedBug.WatchResumesOneLate ? 1 : 0;
         var page = history.Read(new(next + late), (int)_random.Between(1, 20));
         if (page.TooLate)

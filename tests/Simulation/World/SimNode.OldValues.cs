@@ -10,15 +10,17 @@ internal sealed partial class SimNode
     private const long MoveBackPermille = 10;
     private const int SlowReadRevisions = 20;
     private const long SlowValueUs = 50_000;
-    private const long KeepUs = 500_000;
+    private const long EmptyPermille = 200;
     private readonly DeterministicRandom _archiveRandom;
+    private readonly List<ValueCell> _filled = [];
     private ValueArchive? _archive;
     private History? _archived;
     private int _savesInProgress;
     private bool _hasLostValues;
     private bool _isLoading;
+    private bool _isReadingReplacedHistory;
 
-    /// <summary>Runs a read of the history. Returns false if it has failed because a scratch file has.</summary>
+    /// <summary>Runs a read of the history. Returns false if it has failed because a scratch file has, or is closed.</summary>
     public bool TryReadOld(Action read)
     {
         try
@@ -26,17 +28,17 @@ internal sealed partial class SimNode
             read();
             return true;
         }
-        catch (DoozerTooLateException) when (_hasLostValues)
+        catch (DoozerTooLateException) when (_hasLostValues || _isReadingReplacedHistory)
         {
             return false;
         }
     }
 
     /// <summary>
-    /// Loads the old values of some changes one at a time, and then runs their read. The steps continue meanwhile, and can trim,
-    /// purge or replace the history, but no value moves. It does nothing if the changes are in memory, or during another load.
+    /// Loads the old values of some changes one at a time, and runs their read a little later. The steps can trim or replace the
+    /// history all the time, but values move only after the load. It does nothing during another load.
     /// </summary>
-    public void LoadSlowly(Revision from, Action read)
+    public void LoadSlowly(History history, Revision from, Action read)
     {
         if (_archive is null || _isLoading || from > _archive.MovedThrough)
         {
@@ -44,23 +46,25 @@ internal sealed partial class SimNode
         }
 
         _isLoading = true;
-        var cells = NeededCells.OfChanges(Replica!.Machine!.History, from, SlowReadRevisions, _ => true).GetEnumerator();
-        var filled = new List<ValueCell>();
+        var cells = NeededCells.OfChanges(history, from, SlowReadRevisions, _ => true).GetEnumerator();
         FillNext();
 
         void FillNext()
         {
-            if (cells.MoveNext() && cells.Current.TryFill())
+            if (!cells.MoveNext())
             {
-                filled.Add(cells.Current);
+                RequireLoaded(history, from);
+            }
+            else if (cells.Current.TryFill())
+            {
+                _filled.Add(cells.Current);
                 RunLater(_archiveRandom.Between(0, SlowValueUs), FillNext);
                 return;
             }
 
             _isLoading = false;
-            _world.Trace.Add("slow-read", Index, detail: filled.Count);
-            read();
-            RunLater(_archiveRandom.Between(0, KeepUs), () => filled.ForEach(cell => cell.Empty()));
+            _world.Trace.Add("slow-read", Index, detail: from.Value);
+            RunLater(_archiveRandom.Between(0, SlowValueUs), () => ReadLate(history, read));
         }
     }
 
@@ -71,13 +75,34 @@ internal sealed partial class SimNode
         return () => _savesInProgress--;
     }
 
+    private void RequireLoaded(History history, Revision from)
+    {
+        var first = Math.Max(from.Value, history.Oldest.Value);
+        var last = Math.Min(from.Value + SlowReadRevisions - 1, history.Head.Value);
+        for (var revision = first; revision <= last; revision++)
+        {
+            SimFailure.Require(
+                history.IsInMemory(new(revision)), "old values", $"node {Index} has not loaded the change {revision}");
+        }
+    }
+
+    private void ReadLate(History history, Action read)
+    {
+        _isReadingReplacedHistory = history != Replica?.Machine?.History;
+        TryReadOld(read);
+        _isReadingReplacedHistory = false;
+    }
+
+    private SimValueFile CreateValueFile() => new(_world, _archiveRandom, mayBeClosed: () => _isReadingReplacedHistory);
+
     private void StartArchive()
     {
         _savesInProgress = 0;
         _hasLostValues = false;
         _isLoading = false;
+        _filled.Clear();
         _archived = null;
-        _archive = _world.HasOldValueFiles ? new(() => new SimValueFile(_world, _archiveRandom), OnOldValuesLost) : null;
+        _archive = _world.HasOldValueFiles ? new(CreateValueFile, OnOldValuesLost) : null;
     }
 
     private void MoveOldValues()
@@ -96,6 +121,12 @@ internal sealed partial class SimNode
         if (_savesInProgress == 0)
         {
             _archive.Release(machine.OldestState);
+        }
+
+        if (_archiveRandom.Chance(EmptyPermille))
+        {
+            _filled.ForEach(cell => cell.Empty());
+            _filled.Clear();
         }
 
         if (_archiveRandom.Chance(MoveBackPermille))

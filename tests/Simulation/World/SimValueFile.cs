@@ -4,7 +4,7 @@ using Orleans.Doozer.KeyStore;
 namespace Orleans.Doozer.Simulation;
 
 /// <summary>A scratch file in memory, whose writes and reads fail at random while the run has faults.</summary>
-internal sealed class SimValueFile(World world, DeterministicRandom random) : IValueFile
+internal sealed class SimValueFile(World world, DeterministicRandom random, Func<bool> mayBeClosed) : IValueFile
 {
     private const long FailurePermille = 20;
     private readonly List<byte[]> _records = [];
@@ -27,8 +27,9 @@ internal sealed class SimValueFile(World world, DeterministicRandom random) : IV
 
     public byte[]? TryRead(int position, int length)
     {
-        SimFailure.Require(!_isClosed, "old values", $"record {position} was needed after its file had been closed");
-        return Fails() ? null : _records[position];
+        SimFailure.Require(
+            !_isClosed || mayBeClosed(), "old values", $"record {position} was needed after its file had been closed");
+        return _isClosed || Fails() ? null : _records[position];
     }
 
     public void Dispose() => _isClosed = true;
