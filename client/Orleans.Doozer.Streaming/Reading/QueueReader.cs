@@ -144,7 +144,7 @@ internal sealed class QueueReader : IQueueAdapterReceiver, IDisposable
                 _state.OnAppended(_trigger.Revision);
             }
 
-            if (Now < _state.RescanAt && _trigger.TakePage() is { } watched)
+            if (Now < _state.RescanAt && _trigger.TakePage(Now) is { } watched)
             {
                 return TryAccept(watched);
             }

@@ -16,7 +16,7 @@ internal sealed class ReadTrigger(IDoozer doozer, string glob, TimeProvider time
     /// <summary>Gets a revision that the next page must include.</summary>
     public Revision Revision => _watched?.Revision ?? default;
 
-    /// <summary>Starts to wait for the files that follow a page which was read.</summary>
+    /// <summary>Starts to wait for the files that follow a page.</summary>
     public void Arm(DoozerPage page)
     {
         Fire();
@@ -32,14 +32,23 @@ internal sealed class ReadTrigger(IDoozer doozer, string glob, TimeProvider time
     }
 
     /// <summary>Takes the page that the watch has brought, or returns null if the page must be read.</summary>
-    public DoozerPage? TakePage()
+    public DoozerPage? TakePage(TimeSpan now)
     {
         if (_watched?.TakePage() is not { } page)
         {
             return null;
         }
 
-        _signal = CreateSignal();
+        _pace.OnWatched(page.Entries.Length, now);
+        if (_pace.IsBusy)
+        {
+            Arm(page);
+        }
+        else
+        {
+            _signal = CreateSignal();
+        }
+
         return page;
     }
 

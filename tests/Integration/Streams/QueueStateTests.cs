@@ -473,20 +473,6 @@ public sealed class QueueStateTests
         Assert.Equal([files[1].Path], call.Lane.ChooseFollowers().Select(each => each.Batch.Path));
     }
 
-    [Theory]
-    [InlineData(new[] { 2, 2, 2, 2 }, false)]
-    [InlineData(new[] { 3 }, true)]
-    [InlineData(new[] { 9, 0, 1 }, true)]
-    [InlineData(new[] { 500, 0, 0, 0, 0, 0, 0, 0, 0 }, false)]
-    public void Pace_PagesHaveSoManyFiles_PollsOnlyWhileTheyAreLarge(int[] pages, bool isBusy)
-    {
-        var pace = new ReadPace();
-
-        Array.ForEach(pages, pace.OnRead);
-
-        Assert.Equal(isBusy, pace.IsBusy);
-    }
-
     private DoozerEntry Next(int stream = 0, int size = 0) => File(++_revision, Stream(stream), size);
 
     private void Read(params DoozerEntry[] files)

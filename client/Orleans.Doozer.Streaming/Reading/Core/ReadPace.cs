@@ -16,8 +16,22 @@ internal sealed class ReadPace
     private const int MaxSurplus = 16;
 
     private int _surplus;
+    private double _watchedSurplus;
+    private TimeSpan _watchedAt;
 
     public bool IsBusy => _surplus > 0;
 
     public void OnRead(int files) => _surplus = Math.Clamp(_surplus + files - (BusyFiles - 1), 0, MaxSurplus);
+
+    /// <summary>Counts the files from a watch. They arrive singly, so their rate decides whether the queue is busy.</summary>
+    public void OnWatched(int files, TimeSpan now)
+    {
+        var pauses = (now - _watchedAt) / BusyPause;
+        _watchedAt = now;
+        _watchedSurplus = Math.Max(0, _watchedSurplus - (pauses * (BusyFiles - 1))) + files;
+        if (_watchedSurplus >= MaxSurplus)
+        {
+            _surplus = MaxSurplus;
+        }
+    }
 }
