@@ -223,7 +223,8 @@ internal sealed class QueueReader : IQueueAdapterReceiver, IDisposable
         switch (work)
         {
             case Lookup lookup:
-                LookUpAsync(lookup).Ignore();
+                // A stop waits for it too, because it may hold batches that the implicit subscribers have handled.
+                _calls.Add(LookUpAsync(lookup));
                 break;
             case Call call:
                 _calls.Add(CallAsync(call));
@@ -245,7 +246,7 @@ internal sealed class QueueReader : IQueueAdapterReceiver, IDisposable
 
     private async Task LookUpAsync(Lookup lookup)
     {
-        if (await _worker.TryFindAsync(lookup, _stopping.Token) is { } subscriptions)
+        if (await _worker.TryFindAsync(lookup, OnImplicit, _stopping.Token) is { } subscriptions)
         {
             _state.OnFound(lookup, subscriptions);
         }
@@ -255,6 +256,12 @@ internal sealed class QueueReader : IQueueAdapterReceiver, IDisposable
         }
 
         StartDueWork();
+
+        void OnImplicit(List<Subscription> found)
+        {
+            _state.OnFoundImplicit(lookup, found);
+            StartDueWork();
+        }
     }
 
     private async Task CallAsync(Call call)

@@ -27,11 +27,12 @@ internal sealed class QueueWorker(IServiceProvider services, StreamStore store, 
     private readonly long _firstDelivery = Random.Shared.NextInt64(1, long.MaxValue / 2);
 
     /// <summary>Returns the subscriptions of a stream, or null if they are unknown.</summary>
-    public async Task<List<Subscription>?> TryFindAsync(Lookup lookup, CancellationToken stopping)
+    public async Task<List<Subscription>?> TryFindAsync(
+        Lookup lookup, Action<List<Subscription>> onImplicit, CancellationToken stopping)
     {
         try
         {
-            var subscriptions = await _finder.FindAsync(lookup, _namespaces);
+            var subscriptions = await _finder.FindAsync(lookup, _namespaces, onImplicit);
             log.Found(lookup.Stream, subscriptions);
             return subscriptions;
         }

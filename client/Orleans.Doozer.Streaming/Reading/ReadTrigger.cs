@@ -16,19 +16,11 @@ internal sealed class ReadTrigger(IDoozer doozer, string glob, TimeProvider time
     /// <summary>Gets a revision that the next page must include.</summary>
     public Revision Revision => _watched?.Revision ?? default;
 
-    /// <summary>Starts to wait for the files that follow a page.</summary>
+    /// <summary>Starts to wait for the files that follow a page which was read.</summary>
     public void Arm(DoozerPage page)
     {
-        Fire();
         _pace.OnRead(page.Entries.Length);
-        if (page.HasMore)
-        {
-            return;
-        }
-
-        _waiting = new();
-        _signal = CreateSignal();
-        WaitAsync(page.Revision.Next, _waiting.Token).Ignore();
+        WaitAfter(page);
     }
 
     /// <summary>Takes the page that the watch has brought, or returns null if the page must be read.</summary>
@@ -42,7 +34,7 @@ internal sealed class ReadTrigger(IDoozer doozer, string glob, TimeProvider time
         _pace.OnWatched(page.Entries.Length, now);
         if (_pace.IsBusy)
         {
-            Arm(page);
+            WaitAfter(page);
         }
         else
         {
@@ -66,6 +58,19 @@ internal sealed class ReadTrigger(IDoozer doozer, string glob, TimeProvider time
 
     // The changes that have arrived together are all collected before the reader continues.
     private static TaskCompletionSource CreateSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private void WaitAfter(DoozerPage page)
+    {
+        Fire();
+        if (page.HasMore)
+        {
+            return;
+        }
+
+        _waiting = new();
+        _signal = CreateSignal();
+        WaitAsync(page.Revision.Next, _waiting.Token).Ignore();
+    }
 
     private async Task WaitAsync(Revision from, CancellationToken cancellationToken)
     {

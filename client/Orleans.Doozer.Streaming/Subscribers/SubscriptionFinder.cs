@@ -33,12 +33,26 @@ internal sealed class SubscriptionFinder
     /// <summary>Records the implicit subscribers of the active silos, unless that was done a moment ago.</summary>
     public Task RecordImplicitSubscribersAsync() => _implicit?.GetAsync() ?? Task.CompletedTask;
 
-    public async Task<List<Subscription>> FindAsync(Lookup lookup, SubscribedNamespaces namespaces)
+    /// <summary>Returns all subscriptions. A callback gets the implicit ones before the others are read.</summary>
+    public async Task<List<Subscription>> FindAsync(
+        Lookup lookup, SubscribedNamespaces namespaces, Action<List<Subscription>> onImplicit)
     {
         var id = lookup.Stream;
         var stream = new QualifiedStreamId(_store.Provider, id);
         var startedAt = _store.Time.GetTimestamp();
+        var space = id.GetNamespace() ?? "";
+        var classes = string.IsNullOrWhiteSpace(space) ? null : _implicit;
         var found = new List<Subscription>();
+        if (classes is not null)
+        {
+            AddImplicit(found, stream, (await classes.GetAsync()).Where(each => each.Matches(space, _store.Files) == true));
+        }
+
+        if (_hasExplicit && found.Count > 0)
+        {
+            onImplicit(found);
+        }
+
         if (_hasExplicit && await namespaces.MayHaveSubscriptionsAsync(id, lookup.Revision))
         {
             using var scope = UnsampledScope.Start();
@@ -48,18 +62,11 @@ internal sealed class SubscriptionFinder
             }
         }
 
-        var space = id.GetNamespace();
-        if (_implicit is null || string.IsNullOrWhiteSpace(space))
-        {
-            return found;
-        }
-
-        AddImplicit(found, stream, (await _implicit.GetAsync()).Where(each => each.Matches(space, _store.Files) == true));
-        if (found.Count == 0)
+        if (classes is not null && found.Count == 0)
         {
             // The events would be dropped. A silo that has just joined may have recorded a class, and a pattern that cannot be
             // evaluated may match.
-            var latest = await _implicit.GetAsync(notBefore: startedAt);
+            var latest = await classes.GetAsync(notBefore: startedAt);
             AddImplicit(found, stream, latest.Where(each => each.Matches(space, _store.Files) != false));
         }
 

@@ -17,9 +17,9 @@ public sealed class ReadPaceTests
     }
 
     [Theory]
-    [InlineData(1000, 6, false)]
-    [InlineData(10, 0, false)]
-    [InlineData(30, 2, true)]
+    [InlineData(1000, 4, false)]
+    [InlineData(50, 0, false)]
+    [InlineData(200, 2, true)]
     public void Pace_WatchBringsSingleFiles_PollsOnlyAtALastingHighRate(int files, int intervalMs, bool isBusy)
     {
         var pace = new ReadPace();
@@ -30,5 +30,7 @@ public sealed class ReadPaceTests
         }
 
         Assert.Equal(isBusy, pace.IsBusy);
+        pace.OnRead(1);
+        Assert.False(pace.IsBusy, "a publisher that awaits each delivery is polled again");
     }
 }

@@ -7,6 +7,9 @@ internal sealed class ActiveStream(StreamId id)
 
     public Queue<PendingBatch> Unaddressed { get; } = [];
 
+    /// <summary>Gets or sets how many of the first <see cref="Unaddressed"/> batches the implicit subscriptions have.</summary>
+    public int AddressedImplicitly { get; set; }
+
     public Dictionary<(Guid Id, GrainType Class), Lane> Lanes { get; } = [];
 
     /// <summary>Gets or sets whether a lookup is due or in flight. One at a time keeps the batches in order.</summary>

@@ -44,6 +44,9 @@ internal sealed class Dispatcher(RetryPolicy policy, BatchCache cache, Action<Pe
 
         stream.Revision = pageRevision;
         stream.Unaddressed.Enqueue(batch);
+
+        // The lookup keeps the batch open, as a lane does.
+        batch.OpenLanes++;
         RequestLookup(stream);
     }
 
@@ -89,18 +92,48 @@ internal sealed class Dispatcher(RetryPolicy policy, BatchCache cache, Action<Pe
         return _failedAttempts.TryDequeue(out var attempt) ? attempt : null;
     }
 
+    /// <summary>
+    /// Gives a lookup's batches to the implicit subscriptions, which are known without a request. The batches stay open until
+    /// <see cref="OnFound"/> adds the explicit ones.
+    /// </summary>
+    public void OnFoundImplicit(Lookup lookup, IReadOnlyList<Subscription> subscriptions)
+    {
+        // The outage of a storage can fail the handlers too, which must not use up their attempts meanwhile.
+        var stream = _streams[lookup.Stream];
+        if (stream.FailedLookups > 0)
+        {
+            return;
+        }
+
+        UpdateLanes(stream, subscriptions, static lane => lane.Subscription.IsImplicit);
+        foreach (var batch in stream.Unaddressed.Take(lookup.Batches).Skip(stream.AddressedImplicitly))
+        {
+            Address(batch, stream, isImplicit: true);
+        }
+
+        stream.AddressedImplicitly = lookup.Batches;
+    }
+
     public void OnFound(Lookup lookup, IReadOnlyList<Subscription> subscriptions)
     {
         _lookups--;
         var stream = _streams[lookup.Stream];
         stream.IsLookingUp = false;
         stream.FailedLookups = 0;
-        UpdateLanes(stream, subscriptions);
+        UpdateLanes(stream, subscriptions, static _ => true);
         for (var count = 0; count < lookup.Batches; count++)
         {
-            Address(stream.Unaddressed.Dequeue(), stream);
+            var batch = stream.Unaddressed.Dequeue();
+            Address(batch, stream, isImplicit: false);
+            if (count >= stream.AddressedImplicitly)
+            {
+                Address(batch, stream, isImplicit: true);
+            }
+
+            Close(batch);
         }
 
+        stream.AddressedImplicitly = 0;
         if (stream.Unaddressed.Count > 0)
         {
             RequestLookup(stream);
@@ -164,9 +197,9 @@ internal sealed class Dispatcher(RetryPolicy policy, BatchCache cache, Action<Pe
         }
     }
 
-    private void UpdateLanes(ActiveStream stream, IReadOnlyList<Subscription> subscriptions)
+    private void UpdateLanes(ActiveStream stream, IReadOnlyList<Subscription> subscriptions, Func<Lane, bool> isCovered)
     {
-        foreach (var lane in stream.Lanes.Values)
+        foreach (var lane in stream.Lanes.Values.Where(isCovered))
         {
             lane.HasEnded = true;
             if (lane.State == LaneState.Checking)
@@ -189,18 +222,16 @@ internal sealed class Dispatcher(RetryPolicy policy, BatchCache cache, Action<Pe
         }
     }
 
-    private void Address(PendingBatch batch, ActiveStream stream)
+    private void Address(PendingBatch batch, ActiveStream stream, bool isImplicit)
     {
         foreach (var lane in stream.Lanes.Values)
         {
-            if (!lane.HasEnded)
+            if (!lane.HasEnded && lane.Subscription.IsImplicit == isImplicit)
             {
                 _callNumber++;
                 lane.Add(batch, _callNumber);
             }
         }
-
-        SettleIfClosed(batch);
     }
 
     private Call? Step(Lane lane, TimeSpan now)
@@ -333,11 +364,6 @@ internal sealed class Dispatcher(RetryPolicy policy, BatchCache cache, Action<Pe
     private void Close(PendingBatch batch)
     {
         batch.OpenLanes--;
-        SettleIfClosed(batch);
-    }
-
-    private void SettleIfClosed(PendingBatch batch)
-    {
         if (batch.OpenLanes == 0)
         {
             cache.Release(batch);

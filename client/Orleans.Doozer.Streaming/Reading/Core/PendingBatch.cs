@@ -20,7 +20,7 @@ internal sealed class PendingBatch(DoozerEntry file, DoozerStreamBatch content, 
     /// <summary>Gets or sets the content, or null after <see cref="BatchCache"/> has released it.</summary>
     public DoozerStreamBatch? Content { get; set; } = content;
 
-    /// <summary>Gets or sets the number of lanes that have not finished with the batch.</summary>
+    /// <summary>Gets or sets the number of lanes that have not finished with the batch, plus one until its lookup has.</summary>
     public int OpenLanes { get; set; }
 
     /// <summary>Gets or sets the number of calls in flight.</summary>

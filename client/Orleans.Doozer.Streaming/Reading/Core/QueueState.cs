@@ -96,6 +96,9 @@ internal sealed class QueueState
     /// <summary>Returns the last work of a reader that stops. All other files stay for the queue's next reader.</summary>
     public List<Work> Stop() => [.. _removals.TakeLastDeletions(), .. _drops];
 
+    public void OnFoundImplicit(Lookup lookup, IReadOnlyList<Subscription> subscriptions) =>
+        _dispatcher.OnFoundImplicit(lookup, subscriptions);
+
     public void OnFound(Lookup lookup, IReadOnlyList<Subscription> subscriptions) => _dispatcher.OnFound(lookup, subscriptions);
 
     public void OnLookupFailed(Lookup lookup, TimeSpan now) => _dispatcher.OnLookupFailed(lookup, now);

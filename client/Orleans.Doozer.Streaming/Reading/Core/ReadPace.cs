@@ -15,6 +15,9 @@ internal sealed class ReadPace
     // This ends the polling after at most eight empty pages.
     private const int MaxSurplus = 16;
 
+    // A publisher that awaits each delivery gains nothing from a poll, and loses one pause in this many files or more.
+    private const int MaxWatchedSurplus = 64;
+
     private int _surplus;
     private double _watchedSurplus;
     private TimeSpan _watchedAt;
@@ -28,10 +31,12 @@ internal sealed class ReadPace
     {
         var pauses = (now - _watchedAt) / BusyPause;
         _watchedAt = now;
-        _watchedSurplus = Math.Max(0, _watchedSurplus - (pauses * (BusyFiles - 1))) + files;
-        if (_watchedSurplus >= MaxSurplus)
+        _watchedSurplus = Math.Max(0, _watchedSurplus - (pauses * BusyFiles)) + files;
+        if (_watchedSurplus >= MaxWatchedSurplus)
         {
-            _surplus = MaxSurplus;
+            // The polling continues only if its first page is large.
+            _watchedSurplus = 0;
+            _surplus = 1;
         }
     }
 }

@@ -8,6 +8,7 @@ public enum StreamBug
     FailureCountsAsHandled,
     LookupIsCached,
     LookupIsOlderThanItsPage,
+    ImplicitSubscriptionsCompleteTheLookup,
     AllFollowersCountAsHandled,
     AbsentClassIsOmitted,
     MoveReportedBeforeItIsDurable,
@@ -127,7 +128,7 @@ internal sealed class ModelReader(StreamWorld world)
                 break;
             case Lookup lookup:
                 var subscriptions = Find(lookup);
-                _steps.Add(() => _state.OnFound(lookup, subscriptions));
+                _steps.Add(() => Report(lookup, subscriptions));
                 break;
             case Call call when call.Stream == Batches.Stream(0) && world.Faults.Happens(world.Faults.Hangs):
                 _steps.Add(() => Perform(call));
@@ -166,6 +167,27 @@ internal sealed class ModelReader(StreamWorld world)
         }
 
         _steps.Add(() => _state.OnWritten(blockage, hasSucceeded));
+    }
+
+    // The read of the explicit subscriptions can still fail after the implicit ones have their batches.
+    private void Report(Lookup lookup, List<Subscription> subscriptions)
+    {
+        var early = subscriptions.FindAll(each => each.IsImplicit);
+        if (early.Count == 0 || world.Random.Next(4) == 0)
+        {
+            _state.OnFound(lookup, subscriptions);
+            return;
+        }
+
+        _state.OnFoundImplicit(lookup, early);
+        if (IsLost())
+        {
+            _steps.Add(() => _state.OnLookupFailed(lookup, world.Now));
+            return;
+        }
+
+        var all = world.Bug == StreamBug.ImplicitSubscriptionsCompleteTheLookup ? early : subscriptions;
+        _steps.Add(() => _state.OnFound(lookup, all));
     }
 
     private List<Subscription> Find(Lookup lookup)

@@ -22,6 +22,7 @@ public sealed class StreamSimulationTests
     [InlineData(StreamBug.FailureCountsAsHandled, "deleted too early")]
     [InlineData(StreamBug.LookupIsCached, "deleted too early")]
     [InlineData(StreamBug.LookupIsOlderThanItsPage, "deleted too early")]
+    [InlineData(StreamBug.ImplicitSubscriptionsCompleteTheLookup, "deleted too early")]
     [InlineData(StreamBug.AllFollowersCountAsHandled, "deleted too early")]
     [InlineData(StreamBug.AbsentClassIsOmitted, "deleted too early")]
     [InlineData(StreamBug.MoveKeepsNoCopy, "deleted too early")]
