@@ -98,7 +98,8 @@ internal sealed class GrowingData(string kind, IReadOnlyList<StoreAccess> stores
             return;
         }
 
-        item.State.State = [new('x', length)];
+        // Repeated characters would be compressed, and not fill the store. The seed keeps the stored size of a rewrite.
+        item.State.State = [new Random(length).GetHexString(length)];
         await item.Store.Storage.WriteStateAsync("state", IdOf(item), item.State);
     }
 
