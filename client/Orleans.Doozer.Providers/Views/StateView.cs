@@ -25,7 +25,8 @@ public sealed class StateView<TRow>
     /// <param name="key">The key, which is compared ordinally.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="InvalidOperationException">The view was registered without a key.</exception>
-    /// <inheritdoc cref="QueryAsync" path="/exception"/>
+    /// <exception cref="DoozerUnavailableException">The view is not current within 15 s.</exception>
+    /// <exception cref="OrleansException">A state cannot be read, so the answer could be incomplete.</exception>
     public async Task<IReadOnlyList<TRow>> FindAsync(string key, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(key);
