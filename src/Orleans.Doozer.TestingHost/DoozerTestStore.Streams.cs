@@ -1,3 +1,5 @@
+using Orleans.Doozer.Operations.Streams;
+
 namespace Orleans.Doozer.TestingHost;
 
 /// <content>The streams whose events the store holds.</content>

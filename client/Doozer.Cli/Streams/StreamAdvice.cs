@@ -1,4 +1,5 @@
 using Orleans.Doozer;
+using Orleans.Doozer.Operations.Streams;
 
 namespace Doozer.Cli.Streams;
 

@@ -4,6 +4,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using Doozer.Cli.Cluster;
 using Orleans.Doozer;
+using Orleans.Doozer.Operations.Streams;
 
 namespace Doozer.Cli.Streams;
 

@@ -3,6 +3,7 @@ using Doozer.Cli.CommandLine;
 using Doozer.Cli.Locks;
 using Doozer.Cli.Streams;
 using Orleans.Doozer;
+using Orleans.Doozer.Operations.Streams;
 
 namespace Doozer.Cli.Verbs;
 

@@ -12,7 +12,7 @@ internal static class FailureHints
     public const string OverdueRemedy =
         "check that a silo of a release with delayed events runs and adds this provider; its log has any other cause";
 
-    /// <summary>Explains a batch that <see cref="BatchReport.HasUnknownCause"/>.</summary>
+    /// <summary>Explains a batch whose record cannot be read.</summary>
     public const string UnknownCause = "the recorded cause is encrypted or damaged";
 
     /// <summary>Determines whether the subscriber may still be running, in which case a discard does not release it.</summary>

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Operations.Health;
+using Orleans.Doozer.Operations.Streams;
 using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Runtime.Requests;
 using Orleans.Doozer.Viewer.Access;

@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Doozer.Cli.Tests.Support;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Doozer;
+using Orleans.Doozer.Operations.Streams;
 using Orleans.Serialization;
 
 namespace Doozer.Cli.Tests.Streams;

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Integration.Tests;
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Operations.Streams;
 using Orleans.Doozer.Providers.Tests;
 using Orleans.Doozer.Runtime.Paxos;
 using Orleans.Doozer.Runtime.Requests;

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text;
 using System.Text.Json;
 using Orleans.Doozer.Grains;
+using Orleans.Doozer.Operations.Streams;
 using Orleans.Doozer.Viewer.Api.Streams;
 using Orleans.Doozer.Viewer.Tests.Support;
 

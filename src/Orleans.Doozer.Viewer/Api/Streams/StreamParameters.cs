@@ -1,3 +1,5 @@
+using Orleans.Doozer.Operations.Streams;
+
 namespace Orleans.Doozer.Viewer.Api.Streams;
 
 /// <summary>Validates the parameters that select a provider, a stream or a batch.</summary>

@@ -1,4 +1,5 @@
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Operations.Streams;
 using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Runtime.Requests;
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Operations.Streams;
 
 namespace Orleans.Doozer.Streaming.Tests;
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Orleans.Doozer.Operations.Streams;
 using static Orleans.Doozer.Streaming.Tests.StreamApplication;
 
 namespace Orleans.Doozer.Streaming.Tests;

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Orleans.Doozer.Integration.Tests;
+using Orleans.Doozer.Operations.Streams;
 using Orleans.Streams;
 using static Orleans.Doozer.Streaming.Tests.StreamApplication;
 

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.Doozer.Operations.Streams;
 using Orleans.Serialization;
 
 namespace Orleans.Doozer.Streaming.Tests;

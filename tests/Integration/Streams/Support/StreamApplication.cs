@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Configuration;
 using Orleans.Doozer.Integration.Tests;
+using Orleans.Doozer.Operations.Streams;
 using Orleans.Doozer.TestingHost;
 using Orleans.Streams;
 

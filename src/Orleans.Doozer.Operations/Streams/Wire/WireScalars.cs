@@ -5,7 +5,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 
-namespace Orleans.Doozer;
+namespace Orleans.Doozer.Operations.Streams;
 
 /// <summary>
 /// Writes the values that have no fields. Most are stored without their type, which is then inferred from the ranges in which

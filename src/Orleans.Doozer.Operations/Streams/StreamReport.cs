@@ -1,4 +1,4 @@
-namespace Orleans.Doozer;
+namespace Orleans.Doozer.Operations.Streams;
 
 /// <summary>
 /// Describes a stream that has queued, failed or delayed batches. The tools use their machine's clock, because reading the

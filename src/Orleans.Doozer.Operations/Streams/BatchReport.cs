@@ -1,4 +1,4 @@
-namespace Orleans.Doozer;
+namespace Orleans.Doozer.Operations.Streams;
 
 /// <summary>Describes a batch without its events. The public properties are fields of <c>doozer streams --json</c>.</summary>
 internal sealed class BatchReport(StreamPath location, DoozerEntry file)

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text.Json;
 
-namespace Orleans.Doozer;
+namespace Orleans.Doozer.Operations.Streams;
 
 /// <summary>
 /// Converts what Orleans has serialized to JSON, without the types. An object has its fields by ID, or by <c>GROUP.ID</c> if it

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text.Json;
 
-namespace Orleans.Doozer;
+namespace Orleans.Doozer.Operations.Streams;
 
 /// <summary>Removes a stored value's encryption and compression. Returns null if that fails, as without the key.</summary>
 internal delegate ReadOnlyMemory<byte>? StreamValueDecoder(DoozerEntry file);

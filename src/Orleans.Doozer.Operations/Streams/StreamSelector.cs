@@ -1,4 +1,4 @@
-namespace Orleans.Doozer;
+namespace Orleans.Doozer.Operations.Streams;
 
 /// <summary>A batch with its stream.</summary>
 internal sealed record SelectedBatch(StreamReport Stream, BatchReport Batch);

@@ -1,4 +1,4 @@
-namespace Orleans.Doozer;
+namespace Orleans.Doozer.Operations.Streams;
 
 /// <summary>
 /// Retries and discards batches. Each is moved or deleted atomically and at most once, so an interrupted run can be repeated, and

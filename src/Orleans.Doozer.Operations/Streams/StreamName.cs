@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text;
 
-namespace Orleans.Doozer;
+namespace Orleans.Doozer.Operations.Streams;
 
 /// <summary>
 /// Defines the name by which operators see and select a stream: <c>NAMESPACE/KEY</c>. Bytes that a path cannot contain are

@@ -4,6 +4,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using CsCheck;
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.Doozer.Operations.Streams;
 using Orleans.Serialization;
 
 namespace Orleans.Doozer.Common.Tests;

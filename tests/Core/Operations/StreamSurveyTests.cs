@@ -1,5 +1,6 @@
 using System.Text;
 using CsCheck;
+using Orleans.Doozer.Operations.Streams;
 
 namespace Orleans.Doozer.Common.Tests;
 
