@@ -75,7 +75,7 @@ internal sealed partial class StreamEncryption(StreamStore store, ILogger logger
     }
 
     /// <summary>Makes the file agree with the silos' settings, and with this silo's first key.</summary>
-    public async Task UpdateMarkerAsync(SiloRoles roles, CancellationToken cancellationToken)
+    public async Task UpdateMarkerAsync(ProviderRoles roles, CancellationToken cancellationToken)
     {
         var marker = await store.Client.GetAsync(Path, default, cancellationToken).ConfigureAwait(false);
         if (marker is not null && roles.ForbidEncryption && IsTurnedOff(marker))

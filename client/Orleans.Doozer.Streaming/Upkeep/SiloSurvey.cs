@@ -14,7 +14,7 @@ internal sealed partial class SiloSurvey(IServiceProvider services, StreamStore 
 
     private readonly IClusterMembershipService _membership = services.GetRequiredService<IClusterMembershipService>();
     private readonly ILogger _logger = services.GetRequiredService<ILogger<SiloSurvey>>();
-    private readonly ConcurrentDictionary<SiloAddress, SiloRole> _roles = [];
+    private readonly ConcurrentDictionary<SiloAddress, ProviderRole> _roles = [];
     private readonly CancellationTokenSource _disposed = new();
 
     /// <summary>Occurs when a silo's role has become known.</summary>
@@ -22,15 +22,15 @@ internal sealed partial class SiloSurvey(IServiceProvider services, StreamStore 
 
     public SiloAddress Self { get; } = services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
 
-    public SiloRole OwnRole => store.Keys.Encrypts ? SiloRole.EncryptingReader : SiloRole.Reader;
+    public ProviderRole OwnRole => store.Keys.Encrypts ? ProviderRole.EncryptingReader : ProviderRole.Reader;
 
     /// <summary>Returns what is known now, and starts to ask the silos that are new.</summary>
-    public SiloRoles GetRoles()
+    public ProviderRoles GetRoles()
     {
-        var roles = new Dictionary<SiloAddress, SiloRole> { [Self] = OwnRole };
+        var roles = new Dictionary<SiloAddress, ProviderRole> { [Self] = OwnRole };
         foreach (var silo in _membership.CurrentSnapshot.Members.Keys.Where(silo => IsActive(silo) && !silo.Equals(Self)))
         {
-            if (_roles.TryAdd(silo, SiloRole.Unknown))
+            if (_roles.TryAdd(silo, ProviderRole.Unknown))
             {
                 Task.Run(() => FollowAsync(silo)).Ignore();
             }
@@ -57,7 +57,7 @@ internal sealed partial class SiloSurvey(IServiceProvider services, StreamStore 
         while (IsActive(silo))
         {
             var role = await AskAsync(silo).ConfigureAwait(false);
-            if (role != SiloRole.Unknown)
+            if (role != ProviderRole.Unknown)
             {
                 _roles[silo] = role;
                 Changed?.Invoke();
@@ -68,16 +68,16 @@ internal sealed partial class SiloSurvey(IServiceProvider services, StreamStore 
         }
     }
 
-    private async Task<SiloRole> AskAsync(SiloAddress silo)
+    private async Task<ProviderRole> AskAsync(SiloAddress silo)
     {
         if (!services.GetRequiredService<IClusterManifestProvider>().Current.Silos.TryGetValue(silo, out var manifest))
         {
-            return SiloRole.Unknown;
+            return ProviderRole.Unknown;
         }
 
         if (!OrleansInternals.HasStreams(manifest))
         {
-            return SiloRole.None;
+            return ProviderRole.None;
         }
 
         try
@@ -85,17 +85,17 @@ internal sealed partial class SiloSurvey(IServiceProvider services, StreamStore 
             var answer = await services.GetRequiredService<OrleansInternals>().SendCommandAsync(
                 services.GetRequiredService<IGrainFactory>(), silo, store.Provider, ClientLocationCheck.Command, Question)
                 .ConfigureAwait(false);
-            return Enum.TryParse(answer as string, out SiloRole role) ? role : SiloRole.Reader;
+            return Enum.TryParse(answer as string, out ProviderRole role) ? role : ProviderRole.Reader;
         }
         catch (Exception exception) when (exception is ArgumentException || exception.GetType() == typeof(OrleansException))
         {
             // Orleans throws the first if no provider has the name, and the second if the provider is of another kind.
-            return SiloRole.None;
+            return ProviderRole.None;
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
             LogUnanswered(_logger, exception, silo, store.Provider);
-            return SiloRole.Unknown;
+            return ProviderRole.Unknown;
         }
     }
 

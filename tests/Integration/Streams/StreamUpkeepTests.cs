@@ -111,14 +111,14 @@ public sealed class StreamUpkeepTests
     public void Roles_OfTheActiveSilos_DecideAssignmentEncryptionAndCleanup(string names, string expected)
     {
         var silos = names.Split(' ').Index().ToDictionary(
-            each => SiloAddress.New(IPAddress.Loopback, 1, each.Index + 1), each => Enum.Parse<SiloRole>(each.Item));
+            each => SiloAddress.New(IPAddress.Loopback, 1, each.Index + 1), each => Enum.Parse<ProviderRole>(each.Item));
 
-        var roles = new SiloRoles(silos);
+        var roles = new ProviderRoles(silos);
 
         (string Name, bool Holds)[] facts =
             [("ring", roles.UsesRing), ("forbids", roles.ForbidEncryption), ("cleans", silos.Keys.Count(roles.IsCleaner) == 1)];
         Assert.Equal(expected, string.Join(' ', facts.Where(fact => fact.Holds).Select(fact => fact.Name)));
-        Assert.All(Enumerable.Range(0, 8), queue => Assert.NotEqual(SiloRole.None, silos[roles.OwnerOf((uint)queue)!]));
+        Assert.All(Enumerable.Range(0, 8), queue => Assert.NotEqual(ProviderRole.None, silos[roles.OwnerOf((uint)queue)!]));
     }
 
     [Fact]
