@@ -31,7 +31,7 @@ internal sealed class StreamBacklog(string store, StreamFiles files, StreamTotal
     internal static async Task<List<StreamBacklog>> ReadAsync(
         IDoozer doozer, string store, long revision, DateTimeOffset now, CancellationToken cancellationToken)
     {
-        var directories = new Directories(doozer, Session.At(revision));
+        var directories = new VisibleDirectories(doozer, Session.At(revision));
         List<StreamBacklog> providers = [];
         foreach (string service in await directories.ListAsync(OrleansFiles.Streams, cancellationToken))
         {
@@ -47,33 +47,10 @@ internal sealed class StreamBacklog(string store, StreamFiles files, StreamTotal
         return providers;
     }
 
-    private sealed class Directories(IDoozer doozer, DoozerRead read) : IStreamDirectories
+    private sealed class VisibleDirectories(IDoozer doozer, DoozerRead read) : StreamDirectories(doozer, read)
     {
-        public async Task<int> CountAsync(string directory, CancellationToken cancellationToken)
-        {
-            DoozerStat stat = await OrDefaultAsync(doozer.StatAsync(directory, read, cancellationToken));
-            return stat.IsDirectory ? stat.Length : 0;
-        }
-
-        public async Task<DateTimeOffset?> FindFirstTimeAsync(string directory, CancellationToken cancellationToken)
-        {
-            DoozerPage? page = await OrDefaultAsync(doozer.ReadPageAsync($"{directory}/*", null, 1, read, cancellationToken));
-            return page?.Entries is [var first, ..] ? first.Time : null;
-        }
-
-        public async Task<string?> FindNextAsync(string glob, string? after, CancellationToken cancellationToken)
-        {
-            DoozerPage? page = await OrDefaultAsync(doozer.ReadPageAsync(glob, after, 1, read, cancellationToken));
-            return page?.Entries is [var first, ..] ? first.Path : null;
-        }
-
-        internal async Task<IEnumerable<string>> ListAsync(string directory, CancellationToken cancellationToken)
-        {
-            IReadOnlyList<string> names = await OrDefaultAsync(doozer.ListAsync(directory, read, cancellationToken)) ?? [];
-            return names.Select(name => $"{directory}/{name}");
-        }
-
-        private static async Task<T?> OrDefaultAsync<T>(Task<T> reading)
+        protected override async Task<T?> CompleteAsync<T>(Task<T> reading)
+            where T : default
         {
             try
             {

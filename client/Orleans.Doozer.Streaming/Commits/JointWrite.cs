@@ -16,25 +16,22 @@ internal sealed class JointWrite(StateCommitter owner, List<StagedCommit> commit
             await owner.RequireSameStoreAsync(share.Provider.Store).ConfigureAwait(false);
         }
 
-        for (var tries = 1; ; tries++)
+        var result = await StreamEncryption.RetryAsync(TrySendAsync).ConfigureAwait(false);
+        if (result.Succeeded)
         {
-            var result = await SendAsync(doozer, shares, state, cancellationToken).ConfigureAwait(false);
-            if (result.Succeeded)
-            {
-                commits.ForEach(static commit => commit.IsWritten = true);
-                return result;
-            }
+            commits.ForEach(static commit => commit.IsWritten = true);
+        }
+        else
+        {
+            await CheckMarkAsync(doozer, cancellationToken).ConfigureAwait(false);
+        }
 
-            if (await FindChangedEncryptionAsync(shares).ConfigureAwait(false) is not { } encryption)
-            {
-                await CheckMarkAsync(doozer, cancellationToken).ConfigureAwait(false);
-                return result;
-            }
+        return result;
 
-            if (tries == StreamEncryption.MaxTries)
-            {
-                throw encryption.CreateUnstableException();
-            }
+        async Task<(TransactionResult Result, StreamEncryption? Changed)> TrySendAsync()
+        {
+            var sent = await SendAsync(doozer, shares, state, cancellationToken).ConfigureAwait(false);
+            return (sent, sent.Succeeded ? null : await FindChangedEncryptionAsync(shares).ConfigureAwait(false));
         }
     }
 

@@ -131,22 +131,20 @@ internal sealed class StreamAdapter : IQueueAdapterFactory, IQueueAdapter, ICont
 
     public void Dispose() => _publisher.Dispose();
 
-    private async Task<Revision> AppendAsync(OutgoingBatch batch)
+    private Task<Revision> AppendAsync(OutgoingBatch batch) => StreamEncryption.RetryAsync(() => TryAppendAsync(batch));
+
+    private async Task<(Revision Result, StreamEncryption? Changed)> TryAppendAsync(OutgoingBatch batch)
     {
         var queue = _store.Files.QueueOf(batch.Queue);
-        for (var tries = 0; tries < StreamEncryption.MaxTries; tries++)
+        var marker = await PrepareAppendAsync().ConfigureAwait(false);
+        var file = _encryption.Encode(batch.Plain, marker);
+        var condition = _encryption.ConditionOf(marker);
+        if (await _publisher.TryAppendAsync(queue, file, condition, batch.Cause).ConfigureAwait(false) is { } revision)
         {
-            var marker = await PrepareAppendAsync().ConfigureAwait(false);
-            var file = _encryption.Encode(batch.Plain, marker);
-            var condition = _encryption.ConditionOf(marker);
-            if (await _publisher.TryAppendAsync(queue, file, condition, batch.Cause).ConfigureAwait(false) is { } revision)
-            {
-                return revision;
-            }
-
-            _encryption.Forget(marker);
+            return (revision, null);
         }
 
-        throw _encryption.CreateUnstableException();
+        _encryption.Forget(marker);
+        return (default, _encryption);
     }
 }

@@ -1,7 +1,7 @@
 namespace Orleans.Doozer.Streaming;
 
 /// <summary>Reads a provider's backlog from the store, so that a queue without a reader shows too.</summary>
-internal sealed class BacklogReader(IDoozer doozer) : IStreamDirectories
+internal static class BacklogReader
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
@@ -11,7 +11,7 @@ internal sealed class BacklogReader(IDoozer doozer) : IStreamDirectories
     {
         // The age uses this process's clock, because reading the store's clock costs a write.
         var now = store.Time.GetUtcNow();
-        var reader = new BacklogReader(store.Client);
+        var reader = new StreamDirectories(store.Client, read: default);
         return ReadInTimeAsync(store, token => StreamTotals.ReadAsync(reader, store.Files, now, token), cancellationToken);
     }
 
@@ -23,25 +23,6 @@ internal sealed class BacklogReader(IDoozer doozer) : IStreamDirectories
             store, token => store.Client.ReadPageAsync(store.Files.RoomRecords, null, 1, default, token), cancellationToken)
             .ConfigureAwait(false);
         return page.Entries.Length > 0;
-    }
-
-    public async Task<int> CountAsync(string directory, CancellationToken cancellationToken)
-    {
-        var stat = await doozer.StatAsync(directory, cancellationToken: cancellationToken).ConfigureAwait(false);
-        return stat.IsDirectory ? stat.Length : 0;
-    }
-
-    public async Task<DateTimeOffset?> FindFirstTimeAsync(string directory, CancellationToken cancellationToken)
-    {
-        var page = await doozer.ReadPageAsync(directory + "/*", after: null, limit: 1, cancellationToken: cancellationToken)
-            .ConfigureAwait(false);
-        return page.Entries.FirstOrDefault()?.Time;
-    }
-
-    public async Task<string?> FindNextAsync(string glob, string? after, CancellationToken cancellationToken)
-    {
-        var page = await doozer.ReadPageAsync(glob, after, limit: 1, cancellationToken: cancellationToken).ConfigureAwait(false);
-        return page.Entries.FirstOrDefault()?.Path;
     }
 
     private static async Task<T> ReadInTimeAsync<T>(

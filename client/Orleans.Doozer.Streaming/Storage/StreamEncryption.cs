@@ -18,8 +18,8 @@ internal sealed record EncryptionMarker(Revision Revision, string? KeyId)
 /// <param name="logger">The log.</param>
 internal sealed partial class StreamEncryption(StreamStore store, ILogger logger)
 {
-    /// <summary>The tries of a publication. The file rarely changes, so more would indicate a fault.</summary>
-    public const int MaxTries = 5;
+    // The file rarely changes, so more tries of a publication would indicate a fault.
+    private const int MaxTries = 5;
 
     private static readonly byte[] Content = "The publishers of this stream provider encrypt their events.\n"u8.ToArray();
 
@@ -29,6 +29,27 @@ internal sealed partial class StreamEncryption(StreamStore store, ILogger logger
     private ValueCodec Codec => store.Keys.Codec;
 
     private string Path => store.Files.EncryptionMarker;
+
+    /// <summary>Repeats a write while it reports a provider whose file has changed since its batches were encoded.</summary>
+    /// <exception cref="DoozerUnavailableException">The file keeps changing.</exception>
+    public static async Task<T> RetryAsync<T>(Func<Task<(T Result, StreamEncryption? Changed)>> write)
+    {
+        for (var tries = 1; ; tries++)
+        {
+            var (result, changed) = await write().ConfigureAwait(false);
+            if (changed is null)
+            {
+                return result;
+            }
+
+            if (tries == MaxTries)
+            {
+                throw new DoozerUnavailableException(
+                    $"the events were not published: {changed.Path} keeps changing; give all silos the same encryption settings, "
+                    + "and try again");
+            }
+        }
+    }
 
     /// <summary>Returns the last known state of the file.</summary>
     public Task<EncryptionMarker> GetMarkerAsync()
@@ -58,10 +79,6 @@ internal sealed partial class StreamEncryption(StreamStore store, ILogger logger
 
     /// <summary>Returns the condition of a transaction whose batches were encoded for a marker.</summary>
     public DoozerCompare ConditionOf(EncryptionMarker marker) => new(Path, CompareKind.At, marker.Revision);
-
-    /// <summary>Returns the error of a publication that has used up <see cref="MaxTries"/>.</summary>
-    public DoozerUnavailableException CreateUnstableException() =>
-        new($"the events were not published: {Path} keeps changing; give all silos the same encryption settings, and try again");
 
     /// <summary>Encodes a batch. A client uses the file's key, because the silos may lack its first one.</summary>
     public ReadOnlyMemory<byte> Encode(byte[] batch, EncryptionMarker marker)
