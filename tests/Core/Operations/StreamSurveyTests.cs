@@ -2,7 +2,7 @@ using System.Text;
 using CsCheck;
 using Orleans.Doozer.Operations.Streams;
 
-namespace Orleans.Doozer.Common.Tests;
+namespace Orleans.Doozer.Operations.Tests;
 
 public sealed class StreamSurveyTests
 {

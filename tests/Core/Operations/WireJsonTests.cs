@@ -7,7 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Orleans.Doozer.Operations.Streams;
 using Orleans.Serialization;
 
-namespace Orleans.Doozer.Common.Tests;
+namespace Orleans.Doozer.Operations.Tests;
 
 /// <summary>Decodes what Orleans' own serializer writes, so that a change of its format fails here.</summary>
 public sealed class WireJsonTests
