@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Orleans.Doozer;
 using Orleans.Doozer.Operations.Streams;
 
 namespace Doozer.Cli.Streams;

@@ -1,5 +1,4 @@
 using Doozer.Cli.CommandLine;
-using Orleans.Doozer;
 using Orleans.Doozer.Operations.Streams;
 
 namespace Doozer.Cli.Streams;
