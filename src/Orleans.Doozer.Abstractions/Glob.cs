@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
+using System.Text;
 
 namespace Orleans.Doozer;
 
@@ -22,6 +23,7 @@ public sealed class Glob
     private readonly ulong[] _staysName;    // states that consume any character but '/' and stay: "*"
     private readonly ulong[] _staysAny;     // states that consume any character and stay: "**"
     private readonly int _final;
+    private readonly bool _isSubtree;       // a literal directory and "/**", which is the most common pattern
 
     /// <summary>Creates a glob for a serializer. Use <see cref="Parse"/>, which also limits the length.</summary>
     /// <exception cref="DoozerBadPathException">The pattern is invalid.</exception>
@@ -30,6 +32,7 @@ public sealed class Glob
     {
         Pattern = IsValid(pattern, int.MaxValue) ? pattern : throw InvalidPattern(pattern);
         IsLiteral = !pattern.AsSpan().ContainsAny('*', '?');
+        _isSubtree = pattern.EndsWith("/**", StringComparison.Ordinal) && !pattern.AsSpan(..^2).ContainsAny('*', '?');
 
         // A literal path needs no automaton, which matters when 100,000 paths are watched.
         List<Token> tokens = IsLiteral ? [] : Tokenize(pattern);
@@ -89,6 +92,11 @@ public sealed class Glob
             return path.SequenceEqual(Pattern);
         }
 
+        if (_isSubtree)
+        {
+            return path.StartsWith(Pattern.AsSpan(..^2)) && Ascii.IsValid(path);
+        }
+
         Span<ulong> current = stackalloc ulong[_words];
         Span<ulong> next = stackalloc ulong[_words];
         Begin(current);
@@ -122,10 +130,7 @@ public sealed class Glob
     /// <summary>
     /// Determines whether the other pattern matches a whole subtree that contains this one. This common case needs no automaton.
     /// </summary>
-    private bool IsBelow(Glob other) =>
-        other.Pattern.EndsWith("/**", StringComparison.Ordinal)
-        && !other.Pattern.AsSpan(0, other.Pattern.Length - 2).ContainsAny('*', '?')
-        && Pattern.AsSpan().StartsWith(other.Pattern.AsSpan(0, other.Pattern.Length - 2));
+    private bool IsBelow(Glob other) => other._isSubtree && Pattern.AsSpan().StartsWith(other.Pattern.AsSpan(..^2));
 
     /// <inheritdoc/>
     public override string ToString() => Pattern;
