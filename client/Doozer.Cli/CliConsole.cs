@@ -1,10 +1,11 @@
 using System.Text;
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Locks;
+using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli;
 
-/// <summary>A command's external dependencies other than the network, so that tests can replace them.</summary>
+/// <summary>A command's external dependencies, so that tests can replace them.</summary>
 internal sealed record CliConsole(Stream Input, Stream Output, Stream Error)
 {
     /// <summary>Reads an environment variable.</summary>
@@ -15,6 +16,9 @@ internal sealed record CliConsole(Stream Input, Stream Output, Stream Error)
 
     /// <summary>The clock that measures outages.</summary>
     internal TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>Opens the connections of a session.</summary>
+    internal WireOpener OpenConnectionAsync { get; init; } = WireConnection.OpenAsync;
 
     /// <summary>Waits between two attempts to reconnect.</summary>
     internal Func<TimeSpan, CancellationToken, Task> DelayAsync { get; init; } = Task.Delay;

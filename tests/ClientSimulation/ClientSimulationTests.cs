@@ -12,6 +12,10 @@ public sealed class ClientSimulationTests
     public Task Scenarios_WithTheFirstSeeds_Pass() => SweepAsync($"--scenario Mixed Connection Handover {FaultScenarios} --seeds 2");
 
     [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
+    public Task Commands_ThroughOutages_KeepTheirPromises() => SweepAsync("--scenario Commands --seeds 10");
+
+    [Fact]
     public Task LocalRead_QueuedBehindABurstAtAnIsolatedNode_Moves() => SweepAsync("--scenario Minority --from 9311797 --seeds 1");
 
     [Fact]

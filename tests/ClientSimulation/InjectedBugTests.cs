@@ -47,6 +47,9 @@ public sealed class InjectedBugTests
         [InjectedBug.ProbeNeedsNoMajority] = (nameof(AvailabilityCheck), "although a majority serves"),
         [InjectedBug.OnlyNearestPredecessorWatched] = (nameof(Scenario), "is stranded"),
         [InjectedBug.PredecessorNotCounted] = (nameof(LockCheck), "too many holders"),
+        [InjectedBug.CommandRepeatsItsWrite] = (nameof(CommandCheck), "but was applied at"),
+        [InjectedBug.QuorumCheckIsLocal] = (nameof(CommandCheck), "has timed out without the change"),
+        [InjectedBug.PollSkipsARevision] = (nameof(CommandCheck), "has skipped or repeated a change"),
     };
 
     private static readonly string[] Names = [.. Enum.GetNames<InjectedBug>().Except([nameof(InjectedBug.None)])];

@@ -37,7 +37,8 @@ internal sealed class CommandConnection : IDisposable
             Random = console.Random,
             DelayAsync = Notice.PauseAsync,
         };
-        transport = new(uri, Settings, new TcpDialer(uri, HandshakeAsync, time).DialAsync, retry, NullLogger.Instance, time);
+        var dialer = new TcpDialer(uri, HandshakeAsync, time) { OpenAsync = console.OpenConnectionAsync };
+        transport = new(uri, Settings, dialer.DialAsync, retry, NullLogger.Instance, time);
         transport.Connector.GetSeenRevision = () => new(Math.Max(State.GetLatestRevision().Value, newestRevision));
         transport.Connector.Reported += OnReported;
     }

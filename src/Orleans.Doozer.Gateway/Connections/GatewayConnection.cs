@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Diagnostics;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
@@ -175,7 +174,7 @@ internal sealed class GatewayConnection
         {
             var result = await input.ReadAsync();
             var buffer = result.Buffer;
-            var started = Stopwatch.GetTimestamp();
+            var started = _clock.GetTimestamp();
             while (true)
             {
                 var limit = _session.FrameBytesMax;
@@ -200,10 +199,10 @@ internal sealed class GatewayConnection
                 }
 
                 // Without yielding, a client that pipelines continuously would monopolize this thread.
-                if (Stopwatch.GetElapsedTime(started) > YieldInterval)
+                if (_clock.GetElapsedTime(started) > YieldInterval)
                 {
                     await Task.Yield();
-                    started = Stopwatch.GetTimestamp();
+                    started = _clock.GetTimestamp();
                 }
             }
 

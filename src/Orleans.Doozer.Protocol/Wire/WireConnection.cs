@@ -3,6 +3,10 @@ using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Protocol.Wire;
 
+/// <summary>Connects to a node, authenticates with the URI's secret key and selects its store.</summary>
+internal delegate Task<WireConnection> WireOpener(
+    DoozerUri uri, ServerAddress address, CancellationToken cancellationToken, TimeProvider? time, Action? onAccepted);
+
 /// <summary>A TCP connection that multiplexes any number of concurrent requests by their tags.</summary>
 internal sealed class WireConnection : IDisposable
 {
@@ -26,9 +30,11 @@ internal sealed class WireConnection : IDisposable
     private long extraActivity;
     private Exception? failure;
 
-    private WireConnection(Socket socket, Stream stream, ServerAddress address, ClusterIdentity? identity, TimeProvider? time)
+    /// <summary>Takes over the stream of an open connection.</summary>
+    internal WireConnection(
+        Stream stream, ServerAddress address, ClusterIdentity? identity, TimeProvider? time, Func<bool> hasUnreadBytes)
     {
-        hasUnreadBytes = () => socket.Available > 0;
+        this.hasUnreadBytes = hasUnreadBytes;
         this.stream = stream;
         Address = address;
         reader = new FrameReader(stream, address);
@@ -117,7 +123,7 @@ internal sealed class WireConnection : IDisposable
             var transport = identity is null
                 ? stream
                 : await Handshake.AsClientAsync(stream, identity, address.Host, cancellationToken).ConfigureAwait(false);
-            return new WireConnection(socket, transport, address, identity, time);
+            return new WireConnection(transport, address, identity, time, () => socket.Available > 0);
         }
         catch (StrangerException exception)
         {

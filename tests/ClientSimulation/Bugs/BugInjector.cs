@@ -31,6 +31,8 @@ internal sealed class BugInjector(InjectedBug bug)
         InjectedBug.OwnEntryNotVerified or InjectedBug.BarrierIgnoresLostLease or InjectedBug.PausedRunNotRepeated =>
             ScenarioName.Operator,
         InjectedBug.OnlyNearestPredecessorWatched or InjectedBug.PredecessorNotCounted => ScenarioName.Semaphore,
+        InjectedBug.CommandRepeatsItsWrite or InjectedBug.QuorumCheckIsLocal or InjectedBug.PollSkipsARevision =>
+            ScenarioName.Commands,
         _ => ScenarioName.Mixed,
     };
 

@@ -100,4 +100,13 @@ internal enum InjectedBug
 
     /// <summary>A semaphore's waiter counts one predecessor too few.</summary>
     PredecessorNotCounted,
+
+    /// <summary>A command gives each attempt of a write a new request ID.</summary>
+    CommandRepeatsItsWrite,
+
+    /// <summary>A command's check of the quorum reads the node's own state.</summary>
+    QuorumCheckIsLocal,
+
+    /// <summary>A command's long poll starts one revision late.</summary>
+    PollSkipsARevision,
 }

@@ -16,7 +16,7 @@ internal sealed class NodeLink : Transport.Channel, INodeChannel
         : base(world, client, () => node, new(world.Bug))
     {
         _freeSlots = maxOutstanding;
-        var members = Array.ConvertAll(world.Nodes, member => (member.Id.Value, AddressOf(member)));
+        var members = Array.ConvertAll(world.Nodes, member => (member.Id.Value, ClientPorts.AddressOf(member)));
         Node = new("simulation", "local", node.Id.Value, world.Log.State.Revision, members);
     }
 
@@ -34,13 +34,13 @@ internal sealed class NodeLink : Transport.Channel, INodeChannel
     /// <summary>Creates the shipping TCP transport, with a connection to each node.</summary>
     public static TcpTransport CreateTransport(World world, Machine client, int maxOutstanding)
     {
-        var uri = DoozerUri.Parse($"doozer:?ca={string.Join("&ca=", world.Nodes.Select(AddressOf))}");
+        var uri = DoozerUri.Parse($"doozer:?ca={string.Join("&ca=", world.Nodes.Select(ClientPorts.AddressOf))}");
         return new(uri, new(IsOnDemand: false), DialAsync, RetrySchedule.Default, NullLogger.Instance, client);
 
         async Task<(INodeChannel?, DialFailure?)> DialAsync(ConnectionAction.Dial dial, CancellationToken stop)
         {
             await Task.Delay(world.Seconds(0.001, 0.01), client, CancellationToken.None);
-            var target = world.Nodes.Single(node => AddressOf(node) == dial.Endpoint.Address);
+            var target = world.Nodes.Single(node => ClientPorts.AddressOf(node) == dial.Endpoint.Address);
             return (new NodeLink(world, client, target, maxOutstanding), null);
         }
     }
@@ -53,8 +53,6 @@ internal sealed class NodeLink : Transport.Channel, INodeChannel
     public override Task<RouteReply> Route() => QueueAsync(1, base.Route);
 
     public void Dispose() => _closed.TrySetResult();
-
-    private static string AddressOf(Node node) => $"{node.Id.Value.ToLowerInvariant()}:8046";
 
     /// <summary>Waits for a free slot at the node. A probe's read does not, because it uses a second connection.</summary>
     private async Task<T> QueueAsync<T>(int requests, Func<Task<T>> call)

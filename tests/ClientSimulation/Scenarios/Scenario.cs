@@ -25,6 +25,7 @@ internal enum ScenarioName
     Minority,
     Semaphore,
     SemaphoreCost,
+    Commands,
 }
 
 /// <summary>The workload and the faults of a run. Every check applies to every scenario.</summary>
@@ -76,6 +77,7 @@ internal abstract class Scenario
         ScenarioName.Minority => new MinorityScenario(world),
         ScenarioName.Semaphore => new SemaphoreScenario(world),
         ScenarioName.SemaphoreCost => new SemaphoreCostScenario(world),
+        ScenarioName.Commands => new CommandScenario(world),
         _ => throw new ArgumentOutOfRangeException(nameof(name)),
     };
 

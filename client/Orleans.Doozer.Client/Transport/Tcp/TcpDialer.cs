@@ -17,6 +17,9 @@ internal sealed class TcpDialer(
     /// </summary>
     public bool AdaptsTimeout { get; init; }
 
+    /// <summary>Gets the function that opens each connection.</summary>
+    public WireOpener OpenAsync { get; init; } = WireConnection.OpenAsync;
+
     public async Task<(INodeChannel? Link, DialFailure? Failure)> DialAsync(ConnectionAction.Dial dial, CancellationToken stop)
     {
         var name = dial.Endpoint.Address;
@@ -32,7 +35,7 @@ internal sealed class TcpDialer(
         WireConnection? wire = null;
         try
         {
-            wire = await WireConnection.OpenAsync(uri, address, timeout.Token, time, OnAccepted).ConfigureAwait(false);
+            wire = await OpenAsync(uri, address, timeout.Token, time, OnAccepted).ConfigureAwait(false);
             using var closing = stop.Register(wire.Dispose);
             wire.IsPatient = doublings > 0;
             var channel = await handshake(wire, timeout.Token).ConfigureAwait(false);
