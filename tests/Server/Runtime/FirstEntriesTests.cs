@@ -14,6 +14,23 @@ public sealed class FirstEntriesTests
 
     public static TheoryData<int> Prefixes => [.. Enumerable.Range(0, Genesis.Count)];
 
+    /// <summary>The epoch exceeds every revision of the old cluster, whose conditional writes must not succeed.</summary>
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void CreateState_StoreWasMissingInARestoreOrRecovery_StartsAboveTheEpoch(bool isRestore, bool isRunning)
+    {
+        const long Epoch = 5 * ClusterIncarnation.MinEpoch;
+        var cluster = isRestore ? ClusterIncarnation.Restore("new", Epoch, []) : ClusterIncarnation.Parse("old").Recover(Epoch);
+
+        var state = FirstEntries.CreateState(cluster.Text, LoneNode.CreateServices(Self, _journal, new StillClock()), isRunning);
+
+        var view = SnapshotCodec.Decode(SnapshotCodec.Encode(state, [], Backup.ChunkBytes)).View;
+        Assert.InRange(view.Revision.Value, Epoch, long.MaxValue);
+    }
+
     /// <summary>Earlier versions committed a vote for each command, and its decided mark with the next one.</summary>
     [Theory]
     [MemberData(nameof(Prefixes))]

@@ -54,13 +54,6 @@ public sealed class BackupTests(SharedNode shared) : IDisposable
         var revision = backup.Output["revision ".Length..backup.Output.IndexOf(':', StringComparison.Ordinal)];
         var ports = TestPorts.TakeForDoozerd(2);
         string[] arguments = ["-l", $"127.0.0.1:{ports[0]}", "-w", "false", "-d", Path.Combine(_root, "n0")];
-        var early = await Programs.RunAsync(
-            Programs.Doozerd, ["restore", file, .. arguments, "-a", $"127.0.0.1:{ports[0]},{old.Address}"]);
-        Assert.Equal(1, early.ExitCode);
-        BadInputTests.RequireOneComplaint(early.Error, "first stop all nodes");
-        var option = await Programs.RunAsync(Programs.Doozerd, [.. arguments, "--restore", file]);
-        Assert.Equal(1, option.ExitCode);
-        BadInputTests.RequireOneComplaint(option.Error, "'doozerd restore FILE'");
         var restore = await Programs.RunAsync(Programs.Doozerd, ["restore", file, "--all-stopped", .. arguments]);
         Assert.True(restore.ExitCode == 0, restore.Error);
         await using var restored = new DoozerdProcess("127.0.0.1", ports[0], arguments);

@@ -64,22 +64,6 @@ public sealed class SeveralStoresTests
     }
 
     [Fact]
-    [Trait(Tier.Name, Tier.Ci)]
-    public async Task Restore_BackupLacksAStore_StartsItAboveItsOldRevisions()
-    {
-        await using var cluster = await DoozerdCluster.StartAsync(ClusterPlan.OnLoopback(1) with { Options = ["--stores", "default,a"] });
-        await PutAsync(cluster.Uri, "a");
-        var backup = Path.Combine(cluster.Root, "backup");
-        await SucceedAsync(cluster.Uri, "--store", "default", "backup", backup);
-
-        await ReplaceClusterAsync(cluster, lostDisks: [0], "restore", backup, "--all-stopped");
-        await PutAsync(cluster.Uri, "a");
-
-        var stale = await Programs.RunAsync(Programs.Doozer, ["--store", "a", "set", "/name", "1000", "stale"], uri: cluster.Uri);
-        Assert.Equal(1, stale.ExitCode);
-    }
-
-    [Fact]
     [Trait(Tier.Name, Tier.Scheduled)]
     public async Task NewStore_FirstListedByAStandbyThatWasRemovedWhileDown_GivesItNoVote()
     {
