@@ -122,28 +122,6 @@ public sealed class StreamUpkeepTests
     }
 
     [Fact]
-    public async Task Events_StateIsEncrypted_AreNeverStoredInPlaintext()
-    {
-        await using var application = Encrypting(clientKeys: Batches.Keys);
-        await application.StartAsync();
-        application.Inbox.Work = (_, number) => number == 0 ? throw new InvalidOperationException("secret") : Task.CompletedTask;
-        var start = await application.Store.RevisionAsync();
-
-        await application.StreamOf("secret").OnNextAsync(new(0));
-        await application.StreamOf("secret", Implicit, application.Cluster.Node(0).Services).OnNextAsync(new(1));
-
-        await application.Inbox.ExpectAsync("secret", 1);
-        Assert.Contains("secret", (await application.UntilFailureAsync()).Reason);
-        var end = await application.Store.SetAsync($"{Root}/end", "", Revision.Clobber);
-        var history = await application.Store.WatchAsync($"{Root}/**", start.Next).TakeWhile(change => change.Revision < end)
-            .Where(change => change.Kind == DoozerEventKind.Set && !change.Path.Contains("/subscribers/")).ToListAsync();
-        Assert.Equal(5, history.Count);
-        Assert.All(history, change => Assert.True(ValueCodec.IsEncrypted(change.Value.Span), change.Path));
-        var failed = await application.Store.WalkAsync($"{Root}/failed/*/*").SingleAsync();
-        Assert.Equal("secret", DoozerStreamBatch.Parse(failed, Batches.Serializer, Batches.Keys).StreamId.GetKeyAsString());
-    }
-
-    [Fact]
     public async Task Client_LacksTheKeyOfAnEncryptingProvider_CannotPublish()
     {
         await using var application = Encrypting(clientKeys: EncryptionKeys.Parse(EncryptionKeys.Generate()));

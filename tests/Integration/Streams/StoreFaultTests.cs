@@ -1,0 +1,75 @@
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Doozer.Operations.Streams;
+using static Orleans.Doozer.Streaming.Tests.StreamApplication;
+
+namespace Orleans.Doozer.Streaming.Tests;
+
+/// <summary>
+/// Fails each call that the real reader and a commit make to the store, once for each file. The simulations translate such
+/// failures themselves, so they do not show that the product's own translation loses and reorders nothing.
+/// </summary>
+[Trait(Tier.Name, Tier.Ci)]
+public sealed class StoreFaultTests
+{
+    private const string Key = "key";
+
+    // These exceed the reader's cache, so that it must read some of them again.
+    private const int LargeBatches = 7;
+    private const int LargeBytes = 900_000;
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Events_EachCallOfTheStoreFailsOnce_AreAppliedOnceAndInOrder(bool losesReplies)
+    {
+        await using var application = await CommitApplication.StartAsync(silo => silo.Services
+            .AddSingleton(services => services.GetRequiredService<ClientRegistration>().Create(services))
+            .AddSingleton(services => FaultyClient.Create(services.GetRequiredService<DoozerClient>(), losesReplies)));
+        var streams = application.Streams;
+        var rejects = true;
+        streams.Inbox.Work = (subscriber, number) => subscriber switch
+        {
+            "large" => streams.Inbox.Gate.Task,
+            "plain" when number == 2 && rejects => throw new EventRejectedException("The server is down."),
+            _ => Task.CompletedTask,
+        };
+        application.Scripts.Handler = (grain, number, token) => grain.CommitOnceAsync(token, commit =>
+        {
+            grain.Box.Applied.Add(number);
+            commit.Publish(grain.Stream(), new Numbered(number));
+        });
+        var stream = streams.StreamOf(Key, OnceGrain.First);
+        await stream.SubscribeAsync(streams.Inbox.ObserverOf("plain"));
+
+        for (var number = 0; number < LargeBatches; number++)
+        {
+            await streams.StreamOf("large").OnNextAsync(new(number) { Body = new byte[LargeBytes] });
+        }
+
+        await stream.OnNextAsync(new(1));
+        await stream.OnNextAsync(new(2));
+        await stream.OnNextAsync(new(3));
+        await streams.Inbox.ExpectAsync("plain", 1, 3);
+        streams.Inbox.Gate.SetResult();
+        await streams.UntilFilesAsync(queued: 0, failed: 1);
+        rejects = false;
+        await Batches.CreateRepair(application.Store)
+            .RetryAsync(StreamSelector.All.FindToRetry(await streams.SurveyAsync()), default);
+
+        await streams.UntilFilesAsync(queued: 0);
+        Assert.Equal(Enumerable.Range(0, LargeBatches), Received("large"));
+        Assert.Equal([1, 3, 2], Received("plain"));
+        Assert.Equal([1, 2, 3], Received(Key));
+        Assert.Equal([1, 2, 3], (await application.ReadAsync(typeof(OnceGrain), Key)).Applied);
+        string[] stages =
+        [
+            @"ReadPageAsync .*/\d/\*", @"WatchAsync .*/\d/\*", @"GetAsync .*events/\d/\d+", @"GetAsync .*/handled",
+            @"StatAsync .*events/\d/\d+", "CommitAsync Append", "CommitAsync Set .*/handled", "CommitAsync Delete .* of 3",
+        ];
+        var failed = string.Join('\n', ((FaultyClient)application.Silo.GetRequiredService<IDoozer>()).Failed);
+        Assert.All(stages, stage => Assert.Matches(stage, failed));
+
+        IEnumerable<int> Received(string subscriber) =>
+            streams.Inbox.Deliveries.Where(each => each.Subscriber == subscriber).Select(each => each.Number);
+    }
+}
