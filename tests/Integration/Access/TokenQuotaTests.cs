@@ -5,7 +5,6 @@ using Orleans.Doozer.TestingHost;
 namespace Orleans.Doozer.Integration.Tests;
 
 /// <summary>The storage quota of an access token, enforced by several nodes at once.</summary>
-[Trait(Tier.Name, Tier.Ci)]
 public sealed class TokenQuotaTests
 {
     private const long MiB = 1 << 20;
@@ -17,7 +16,8 @@ public sealed class TokenQuotaTests
     public async Task Quota_FloodedAtAllNodes_HoldsAndSurvivesARestartAndAJoin()
     {
         await using var cluster = await TestCluster.StartWithElectionsAsync(3, options => options.OnDisk = true);
-        await LimitAsync(cluster, 10 * MiB);
+        await LimitAsync(cluster.Client, 10 * MiB);
+        await Task.WhenAll(cluster.Nodes.Select(node => UsageAsync(node.Store)));
 
         await FloodAsync(cluster, "/shop/large", valueBytes: 1_000_000, filesPerWrite: 1, writersPerNode: 4);
         Assert.InRange(await UsageAsync(cluster.Node(0).Store), 9 * MiB, 16 * MiB);
@@ -42,13 +42,13 @@ public sealed class TokenQuotaTests
     [Fact]
     public async Task Quota_IsExhausted_RejectsOnlyGrowth()
     {
-        await using var cluster = await TestCluster.StartAsync(1);
-        var store = cluster.Node(0).Store;
+        await using var node = await CountedStore.StartAsync();
+        var store = node.Store;
         var lease = LeaseId.Create();
         await WriteAsync(store, new DoozerWrite(WriteKind.Set, lease.Path, LeaseFile.Format(TestCluster.LongLease, "worker")));
         await WriteAsync(store, Set("/shop/own", 1000));
-        await cluster.Client.CreateAsync("/shop/foreign", new byte[1000]);
-        await LimitAsync(cluster, 1000);
+        await node.Client.CreateAsync("/shop/foreign", new byte[1000]);
+        await LimitAsync(node.Client, 1000);
 
         var rejected = await WriteAsync(store, Set("/shop/own", 1001));
 
@@ -56,20 +56,17 @@ public sealed class TokenQuotaTests
         Assert.Matches("^the access token 'shop' .* quota of 1000 bytes; .*'doozer access limit shop --quota", rejected.Detail);
         Assert.Equal(DoozerErrorCode.LimitExceeded, (await WriteAsync(store, Set("/shop/foreign", 0))).Error);
         Assert.Equal(DoozerErrorCode.None, (await WriteAsync(store, Set("/shop/own", 1000))).Error);
-        Assert.NotNull(Assert.Single(await cluster.Client.AskLeasesAsync([lease], prolong: true)));
+        Assert.NotNull(Assert.Single(await node.Client.AskLeasesAsync([lease], prolong: true)));
 
         var before = await UsageAsync(store);
-        await cluster.Client.SetAsync("/shop/own", "taken over", Revision.Clobber);
+        await node.Client.SetAsync("/shop/own", "taken over", Revision.Clobber);
         Assert.Equal(TokenLimits.SizeOf("/shop/own", 1000), before - await UsageAsync(store));
     }
 
     private static DoozerWrite Set(string path, int valueBytes) => new(WriteKind.Set, path, new byte[valueBytes]);
 
-    private static async Task LimitAsync(DoozerTestCluster cluster, long quota)
-    {
-        await cluster.Client.CreateAsync(TokenLimits.PathOf("shop"), new TokenLimits(quota).Encode());
-        await Task.WhenAll(cluster.Nodes.Select(node => UsageAsync(node.Store)));
-    }
+    private static Task<Revision> LimitAsync(IDoozer client, long quota) =>
+        client.CreateAsync(TokenLimits.PathOf("shop"), new TokenLimits(quota).Encode());
 
     private static async Task<long> UsageAsync(IStoreNode store) =>
         (await store.ReadAsync(DoozerRead.Linearizable, default)).BytesOf(Author);

@@ -12,7 +12,9 @@ internal sealed class CountedStore : IAsyncDisposable
     {
         _host = host;
         host.Store.OnRead = (_, _) => Task.FromResult(Interlocked.Increment(ref _reads));
-        Client = DoozerClient.Connect($"doozer:?ca={host.Address}", new() { SinglePort = true, RequestTimeout = TestTimes.Hang });
+        Client = DoozerClient.Connect(
+            $"doozer:?ca={host.Address}",
+            new() { SinglePort = true, RequestTimeout = TestTimes.Hang, LeaseTime = TestCluster.LongLease });
     }
 
     public DoozerClient Client { get; }
@@ -22,6 +24,9 @@ internal sealed class CountedStore : IAsyncDisposable
     public int Requests => Volatile.Read(ref _reads) + Store.WritesBegun.Value;
 
     public static async Task<CountedStore> StartAsync() => new(await GatewayHost.StartAsync());
+
+    public static async Task<CountedStore> StartAsync(long maxStoreBytes) =>
+        new(await GatewayHost.StartAsync(store: new(limits: new() { MaxStoreBytes = maxStoreBytes })));
 
     public async ValueTask DisposeAsync()
     {

@@ -3,27 +3,27 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;
 using Orleans.Doozer.Integration.Tests;
+using Orleans.Serialization;
 using Orleans.Serialization.Serializers;
 
 namespace Orleans.Doozer.Providers.Tests;
 
-[Trait(Tier.Name, Tier.Ci)]
 public sealed class FullStoreTests
 {
     [Fact]
     public async Task Lock_InAFullStore_IsTakenAndReleased()
     {
-        await using var cluster = await TestCluster.StartAsync(
-            nodes: 1, options => options.ConfigureNode = (_, node) => node.MaxStoreBytes = 5_000);
-        await cluster.Client.SetAsync("/large", new string('n', 10_000), Revision.Clobber);
-        await Assert.ThrowsAnyAsync<DoozerException>(() => cluster.Client.SetAsync("/small", "1", Revision.Clobber));
+        await using var store = await CountedStore.StartAsync(maxStoreBytes: 5_000);
+        await store.Client.SetAsync("/large", new string('n', 10_000), Revision.Clobber);
+        await Assert.ThrowsAnyAsync<DoozerException>(() => store.Client.SetAsync("/small", "1", Revision.Clobber));
 
-        await (await cluster.Client.AcquireLockAsync("a")).DisposeAsync();
+        await (await store.Client.AcquireLockAsync("a")).DisposeAsync();
 
-        Assert.False((await cluster.Client.StatAsync("/lock/a")).IsDirectory);
+        Assert.False((await store.Client.StatAsync("/lock/a")).IsDirectory);
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Membership_InAFullStore_DeclaresAKilledSiloDeadAndAdmitsANewOne()
     {
         await using var cluster = await TestCluster.StartAsync(
@@ -57,17 +57,7 @@ public sealed class FullStoreTests
     }
 
     [Fact]
-    public async Task Status_FirstTokenIsAdded_ReportsItForTheEarlierWarning()
-    {
-        await using var cluster = await TestCluster.StartAsync(nodes: 1);
-        Assert.False(cluster.Node(0).Store.Status.HasTokens);
-
-        await cluster.Client.SetAsync("/ctl/access/shop", "key unused\n", Revision.Clobber);
-
-        Assert.True(cluster.Node(0).Store.Status.HasTokens);
-    }
-
-    [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task State_At85PercentOfTheNodesLimits_CausesAWarningAndLeavesATombstone()
     {
         using var log = new LogLines();
@@ -91,12 +81,12 @@ public sealed class FullStoreTests
     [Fact]
     public async Task State_ClearedInAFullStore_MakesRoom()
     {
-        await using var cluster = await TestCluster.StartAsync(
-            nodes: 1, options => options.ConfigureNode = (_, node) => node.MaxStoreBytes = 5_000);
+        await using var store = await CountedStore.StartAsync(maxStoreBytes: 5_000);
+        await using var services = new ServiceCollection().AddSerializer().BuildServiceProvider();
         var storage = new DoozerGrainStorage(
-            cluster.Client, new("shop", "carts"), new CartSerializer(),
-            cluster.Nodes[0].Services.GetRequiredService<IActivatorProvider>(), TimeProvider.System);
-        await using var reminders = SingleNode.Reminders(cluster.Client, "shop");
+            store.Client, new("shop", "carts"), new CartSerializer(), services.GetRequiredService<IActivatorProvider>(),
+            TimeProvider.System);
+        await using var reminders = SingleNode.Reminders(store.Client, "shop");
         var grain = GrainId.Parse("cart/1");
         var reminder = await reminders.UpsertRow(new() { GrainId = grain, ReminderName = "tick" });
         var state = new GrainState<Cart> { State = new() { Note = new string('n', 10_000) } };
@@ -111,7 +101,7 @@ public sealed class FullStoreTests
         await storage.ClearStateAsync("cart", grain, state);
 
         Assert.False(state.RecordExists);
-        Assert.False((await cluster.Client.StatAsync("/grain")).IsDirectory);
+        Assert.False((await store.Client.StatAsync("/grain")).IsDirectory);
         await storage.WriteStateAsync("cart", grain, state);
         await reminders.UpsertRow(new() { GrainId = grain, ReminderName = "tick" });
     }

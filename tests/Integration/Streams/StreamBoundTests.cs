@@ -5,7 +5,6 @@ using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Integration.Tests;
 using Orleans.Doozer.KeyStore;
-using Orleans.Doozer.Operations.Streams;
 using Orleans.Doozer.Providers.Tests;
 using Orleans.Doozer.Runtime.Paxos;
 using Orleans.Doozer.Runtime.Requests;
@@ -94,11 +93,6 @@ public sealed class StreamBoundTests
         foreach (var node in cluster.Nodes)
         {
             Assert.Equal(expected, await WriteAsync(node.Store, new([], append, [])));
-            Assert.Equal(expected, await WriteAsync(node.Store, new([], [], append)));
-
-            // Released programs may append elsewhere, and failed events must be able to move.
-            Assert.Equal(default, await WriteAsync(node.Store, new([], [new(WriteKind.Append, "/orleans-streams", Event)], [])));
-            Assert.Equal(default, await WriteAsync(node.Store, new([], [new(WriteKind.Set, $"{Root}/failed/0/1", Event)], [])));
         }
 
         static async Task<DoozerErrorCode> WriteAsync(IStoreNode node, DoozerTransaction transaction) =>
@@ -136,60 +130,33 @@ public sealed class StreamBoundTests
     }
 
     [Fact]
-    [Trait(Tier.Name, Tier.Ci)]
     public async Task Append_StoreHasAccessTokens_IsRejectedBeforeTheirLimit()
     {
-        await using var cluster = await TestCluster.StartAsync(
-            nodes: 1, options => options.ConfigureNode = (_, node) => node.MaxStoreBytes = 1_000_000);
-        await cluster.Client.SetAsync("/state", new byte[740_000], Revision.Clobber);
+        await using var store = await CountedStore.StartAsync(maxStoreBytes: 1_000_000);
+        await store.Client.SetAsync("/state", new byte[740_000], Revision.Clobber);
         await AppendAsync();
 
-        var key = AccessToken.Create("shop", ClusterIdentity.FromSecret(ClusterSecret.Create())).Key;
-        await cluster.Client.CreateAsync(AccessEntry.PathOf("shop"), new AccessEntry(key, [], ["/**"], false).ToString());
+        await store.Client.CreateAsync(AccessEntry.PathOf("shop"), "key unused\n");
 
         Assert.Equal(DoozerErrorCode.LimitExceeded, (await Assert.ThrowsAnyAsync<DoozerException>(AppendAsync)).Code);
+        Assert.True((await store.Store.Inspect("default").GetStatusAsync(store.Store.Self, default)).HasTokens);
 
-        Task AppendAsync() => cluster.Client.Transaction().Append($"{Root}/0", Event).CommitAsync();
+        Task AppendAsync() => store.Client.Transaction().Append($"{Root}/0", Event).CommitAsync();
     }
 
     [Fact]
-    [Trait(Tier.Name, Tier.Ci)]
     public async Task Move_StoreIsTooFullForEvents_KeepsTheBatchAndOmitsItsRecord()
     {
-        await using var cluster = await TestCluster.StartAsync(
-            nodes: 1, options => options.ConfigureNode = (_, node) => node.MaxStoreBytes = 100_000);
+        await using var store = await CountedStore.StartAsync(maxStoreBytes: 100_000);
         var queued = $"{Batches.Queue}/1";
-        await cluster.Client.CreateAsync(queued, new byte[85_000]);
-        var failed = new FailedFiles(cluster.Client, Batches.Files, new(Encrypts: false, ValueCodec.Create()), Batches.Decoder);
+        await store.Client.CreateAsync(queued, new byte[85_000]);
+        var failed = new FailedFiles(store.Client, Batches.Files, new(Encrypts: false, ValueCodec.Create()), Batches.Decoder);
 
         await failed.MoveAsync(new(queued, Batch: null, [new(FailureCause.Unreadable, "junk")]), default);
 
         Assert.Equal(
             [$"{Root}/applied/0/1/handled", $"{Root}/failed/0/1"],
-            await cluster.Client.WalkAsync($"{Root}/**").Select(file => file.Path).ToListAsync());
-    }
-
-    [Theory]
-    [InlineData(80_000)]
-    [InlineData(95_000)]
-    [Trait(Tier.Name, Tier.Ci)]
-    public async Task Retry_FailedEventsFillTheStore_IsAdmittedButNoPublicationBesideIt(int bytes)
-    {
-        await using var cluster = await TestCluster.StartAsync(
-            nodes: 1, options => options.ConfigureNode = (_, node) => node.MaxStoreBytes = 100_000);
-        var doozer = cluster.Client;
-        var failed = DoozerWrite.AppendedPath(Batches.Files.FailedOf(0), new(1));
-        await doozer.CreateAsync("/state", new byte[1000]);
-        await doozer.CreateAsync(failed, new byte[bytes]);
-        var survey = new StreamSurvey(file => file.Value, default);
-        survey.Add((await doozer.GetAsync(failed))!);
-
-        await Batches.CreateRepair(doozer).RetryAsync(StreamSelector.All.FindToRetry(survey.Finish()), default);
-        var error = await Assert.ThrowsAnyAsync<DoozerException>(
-            () => doozer.Transaction().Delete("/state").Append(Batches.Queue, new byte[10]).CommitAsync());
-
-        Assert.Equal(Batches.Queue, DoozerPath.Parent(Assert.Single(await doozer.WalkAsync($"{Root}/**").ToListAsync()).Path));
-        Assert.Equal(DoozerErrorCode.LimitExceeded, error.Code);
+            await store.Client.WalkAsync($"{Root}/**").Select(file => file.Path).ToListAsync());
     }
 
     [Fact]

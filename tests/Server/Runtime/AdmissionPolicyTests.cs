@@ -109,6 +109,28 @@ public sealed class AdmissionPolicyTests
         Assert.True(IsRefused("quota", store, move with { If = [IsQueued] }));
     }
 
+    [Theory]
+    [InlineData("size")]
+    [InlineData("tokens' share")]
+    [InlineData("memory")]
+    [InlineData("disk")]
+    public void Write_FailedBatchesFillTheStore_IsRefusedOnlyIfItAddsEvents(string limit)
+    {
+        var failed = Move(Limit * 95 / 100);
+        var store = Fill(dataBytes: 1000, backlogBytes: 0);
+        Apply(store, "shop", failed, Delete);
+        DoozerCompare unchanged = new(failed.Path, CompareKind.At, store.Current.Stat(failed.Path).Revision);
+        var writes = new Dictionary<string, DoozerTransaction>
+        {
+            ["retry"] = new([unchanged], [new(WriteKind.Delete, failed.Path), failed with { Path = Batch }], []),
+            ["publication that deletes other data"] = new([], [new(WriteKind.Delete, "/data"), Append], []),
+            ["append beside the streams"] = new([], [Append with { Path = "/orleans-streams" }], []),
+            ["copy of a failed batch"] = new([], [Set($"{Root}/failed/1/0000000000000002", 10)], []),
+        };
+
+        Assert.Equal(["publication that deletes other data"], writes.Keys.Where(write => IsRefused(limit, store, writes[write])));
+    }
+
     [Fact]
     public void Move_OfABatchThatFitsTheQuotaOnlyOnce_IsAdmittedUnlessItGrowsOrIsAnothersBatch()
     {

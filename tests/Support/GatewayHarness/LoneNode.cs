@@ -20,8 +20,9 @@ internal sealed class LoneNode : IPeers, IDirectoryGrains
     public bool AreReachable => _tree is not null;
 
     /// <summary>Creates the services of a node. A fault shows in <see cref="ReplicaHost.Failure"/>.</summary>
-    public static ReplicaServices CreateServices(NodeId self, IJournal journal, TimeProvider time) =>
-        new(NewIdentity(self, null), new LoneNode(), journal, new(), time, NullLogger.Instance, Metrics, _ => { })
+    public static ReplicaServices CreateServices(
+        NodeId self, IJournal journal, TimeProvider time, DoozerOptions? options = null) =>
+        new(NewIdentity(self, null), new LoneNode(), journal, options ?? new(), time, NullLogger.Instance, Metrics, _ => { })
         {
             NewSeed = () => 1,
         };

@@ -19,7 +19,7 @@ internal sealed class SingleNodeStore : IStoreNode, IStoreNodes, IStoreInspector
     private readonly StillClock _clock = new();
     private readonly OpenStore _store;
 
-    public SingleNodeStore(int history = 1000)
+    public SingleNodeStore(int history = 1000, DoozerOptions? limits = null)
     {
         // The format replaces the host name, so that the store starts at revision 6 like the original Doozer.
         var genesis = ControlFiles.Genesis("local", Self, "127.0.0.1:8046", "host", "0.1").ToList();
@@ -28,7 +28,7 @@ internal sealed class SingleNodeStore : IStoreNode, IStoreNodes, IStoreInspector
         var first = new AcceptedEntry(new(1), new(1, Self), BatchCodec.Encode([.. genesis.Select(CommandCodec.Encode)]));
         journal.Append(Store, [new PromiseWrite(first.Ballot), new AcceptWrite(first), new DecidedWrite(first.Slot)], null);
         var options = new ReplicaOptions { Voters = new() { Count = 0 }, State = new() { History = history } };
-        _store = LoneNode.Load(Store, LoneNode.CreateServices(Self, journal, _clock), options);
+        _store = LoneNode.Load(Store, LoneNode.CreateServices(Self, journal, _clock, limits), options);
         _ = new ReplicaActivation(_store.Host);
         _store.Host.RequiredRunner.Tick();
         Invariant.Require(SpinWait.SpinUntil(() => Leader == Self, Hang), "the only voter was not elected");
