@@ -6,7 +6,8 @@ namespace Orleans.Doozer.Testing;
 /// <summary>Makes property-based tests repeatable. CsCheck's own seed fixes only the first case of a run.</summary>
 internal static class SeededProperties
 {
-    private static readonly uint Seed =
+    /// <summary>The value of <c>DOOZER_TEST_SEED</c>.</summary>
+    public static readonly uint Seed =
         uint.Parse(Environment.GetEnvironmentVariable("DOOZER_TEST_SEED") ?? "1", CultureInfo.InvariantCulture);
 
     /// <summary>Returns a generator whose cases depend only on <c>DOOZER_TEST_SEED</c>, which is 1 by default.</summary>
