@@ -121,7 +121,9 @@ internal static class CompareCommand
                 Network = network,
                 Variables = choice.Variables,
             };
-            return new DoozerSystem(choice.Name, cluster, Executables.FindDoozer(parsed.GetValue(Doozer)));
+            var needsGo = Array.Exists(ChoosePhases(parsed.GetValue(Only)), phase => phase.UsesGoClient);
+            var peerLoad = needsGo ? await PeerLoad.BuildAsync(cancellationToken) : null;
+            return new DoozerSystem(choice.Name, cluster, Executables.FindDoozer(parsed.GetValue(Doozer)), peerLoad);
         }
 
         if (choice.Name == ZooKeeperSystem.SystemName && network != Network.Loopback)

@@ -3,13 +3,13 @@ using Orleans.Doozer.Benchmarks.Servers;
 namespace Orleans.Doozer.Benchmarks.Compare;
 
 /// <summary>One build of doozerd. The native <c>doozer bench</c> generates most loads, and this program the rest.</summary>
-internal sealed class DoozerSystem(string name, ClusterSettings settings, string doozer) : ISystem
+internal sealed class DoozerSystem(string name, ClusterSettings settings, string doozer, string? peerLoad) : ISystem
 {
     public string Name => name;
 
     public async Task<ICluster> StartAsync(CancellationToken cancellationToken)
     {
-        var cluster = new Cluster(await MeasuredCluster.StartAsync(settings, cancellationToken), doozer);
+        var cluster = new Cluster(await MeasuredCluster.StartAsync(settings, cancellationToken), doozer, peerLoad);
         try
         {
             await cluster.FillAsync(Round.Keys, cancellationToken);
@@ -22,7 +22,7 @@ internal sealed class DoozerSystem(string name, ClusterSettings settings, string
         }
     }
 
-    private sealed class Cluster(MeasuredCluster cluster, string doozer) : ICluster
+    private sealed class Cluster(MeasuredCluster cluster, string doozer, string? peerLoad) : ICluster
     {
         public IReadOnlyList<ChildProcess> Processes => cluster.Processes;
 
@@ -48,6 +48,8 @@ internal sealed class DoozerSystem(string name, ClusterSettings settings, string
             {
                 Workload.Write => bench.With("put"),
                 Workload.Read => bench.With("range"),
+                Workload.PlainWrite => Plain("put"),
+                Workload.PlainRead => Plain("range"),
                 Workload.WatchLatency => bench.With("watch-latency"),
                 Workload.Lock => Self("lock", "port"),
                 Workload.OrleansWrite => Self("put", "orleans"),
@@ -55,6 +57,8 @@ internal sealed class DoozerSystem(string name, ClusterSettings settings, string
                 Workload.Gap => Self("gap", "tcp"),
                 _ => throw new ArgumentOutOfRangeException(nameof(workload)),
             };
+
+            LoadProgram Plain(string command) => new(peerLoad!, "doozer", command, "--endpoints", string.Join(',', endpoints));
 
             LoadProgram Self(string command, string protocol) =>
                 LoadProgram.Self.With(command, "--protocol", protocol, "--endpoints", string.Join(',', endpoints));

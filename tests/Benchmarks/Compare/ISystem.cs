@@ -40,6 +40,12 @@ internal enum Workload
 {
     Write,
     Read,
+
+    /// <summary>Writes from the Go program, which sends each request as soon as it can.</summary>
+    PlainWrite,
+
+    /// <summary>Reads from the Go program.</summary>
+    PlainRead,
     WatchLatency,
     Lock,
     OrleansWrite,

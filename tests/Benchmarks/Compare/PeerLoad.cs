@@ -1,6 +1,6 @@
 namespace Orleans.Doozer.Benchmarks.Compare;
 
-/// <summary>Builds the load generator for etcd and ZooKeeper from the folder Peers, with Debian's Go libraries.</summary>
+/// <summary>Builds the load generator in the folder Peers, with Debian's Go libraries.</summary>
 internal static class PeerLoad
 {
     private const string Remedy = "install Debian's golang-go, golang-etcd-server-dev and golang-github-samuel-go-zookeeper-dev";

@@ -91,8 +91,8 @@ internal abstract class PeerSystem(string name, PeerSettings settings) : ISystem
 
         public LoadProgram? GetLoadProgram(Workload workload, IEnumerable<int> nodes) => workload switch
         {
-            Workload.Write => GetProgram("put", nodes),
-            Workload.Read => GetProgram("range", nodes),
+            Workload.Write or Workload.PlainWrite => GetProgram("put", nodes),
+            Workload.Read or Workload.PlainRead => GetProgram("range", nodes),
             Workload.WatchLatency => GetProgram("watch-latency", nodes),
             Workload.Lock => GetProgram("lock", nodes),
             Workload.Gap => GetProgram("gap", nodes),

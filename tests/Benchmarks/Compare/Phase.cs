@@ -18,6 +18,8 @@ internal sealed record Phase(string Name, Func<Round, Task> RunAsync)
         Load("writes", new("Writes, 256 clients", Workload.Write, 256) { WarmUp = 0.5, Length = 1.5 }),
         Optional("write-cost", new("Writes, 256 clients, with their cost", Workload.Write, 256) { Length = 2.5, HasCpu = true }),
         Load("reads", new("Linearizable reads, 256 clients", Workload.Read, 256) { WarmUp = 0.25 }),
+        Plain("plain-writes", new("Writes, 256 plain Go clients", Workload.PlainWrite, 256) { WarmUp = 0.5, Length = 1.5 }),
+        Plain("plain-reads", new("Linearizable reads, 256 plain Go clients", Workload.PlainRead, 256) { WarmUp = 0.25 }),
         Load("locks", new("Lock and unlock, 64 clients", Workload.Lock, 64) { WarmUp = 0.5 }),
         Optional("hot-lock", new("Lock and unlock, 16 contenders", Workload.Lock, 16) { WarmUp = 0.5, Options = ["--hot"] }),
         Reading("loaded-memory", round => round.RecordMemory("RSS of a node after the load")),
@@ -66,9 +68,14 @@ internal sealed record Phase(string Name, Func<Round, Task> RunAsync)
     /// <summary>Gets whether the phase runs only when <c>--only</c> names it.</summary>
     public bool IsOptional { get; init; }
 
+    /// <summary>Gets whether Doozer's load comes from the Go program too.</summary>
+    public bool UsesGoClient { get; init; }
+
     private static Phase Load(string name, LoadPlan plan) => new(name, round => round.MeasureAsync(plan));
 
     private static Phase Optional(string name, LoadPlan plan) => Load(name, plan) with { IsOptional = true };
+
+    private static Phase Plain(string name, LoadPlan plan) => Optional(name, plan) with { UsesGoClient = true };
 
     private static Phase Reading(string name, Action<Round> read) => new(name, round =>
     {

@@ -3,26 +3,20 @@ package main
 import (
 	"context"
 	"errors"
-	"os"
 	"time"
 
 	"go.etcd.io/etcd/clientv3"
 	"go.etcd.io/etcd/clientv3/concurrency"
-	"go.etcd.io/etcd/pkg/transport"
 )
 
 type etcdClient struct{ *clientv3.Client }
 
 func dialEtcd(endpoint string) (client, error) {
-	config := clientv3.Config{Endpoints: []string{endpoint}}
-	if ca := os.Getenv("DOOZER_TLSCA"); ca != "" {
-		files := transport.TLSInfo{TrustedCAFile: ca, CertFile: os.Getenv("DOOZER_TLSCERT"), KeyFile: os.Getenv("DOOZER_TLSKEY")}
-		var err error
-		if config.TLS, err = files.ClientConfig(); err != nil {
-			return nil, err
-		}
+	config, err := clientTLS()
+	if err != nil {
+		return nil, err
 	}
-	c, err := clientv3.New(config)
+	c, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}, TLS: config})
 	if err != nil {
 		return nil, err
 	}

@@ -1,11 +1,12 @@
-// Command peer-load generates load for etcd and ZooKeeper, with the workloads, options and JSON output of `doozer bench`.
+// Command peer-load generates load for etcd, ZooKeeper and Doozer, with the workloads, options and JSON output of `doozer bench`.
 //
-//	peer-load etcd|zookeeper WORKLOAD --endpoints HOST:PORT,... [options]
+//	peer-load etcd|zookeeper|doozer WORKLOAD --endpoints HOST:PORT,... [options]
 //	peer-load link PREFIX ROUND-TRIP
 package main
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"flag"
 	"fmt"
@@ -13,6 +14,8 @@ import (
 	"os"
 	"strings"
 	"time"
+
+	"go.etcd.io/etcd/pkg/transport"
 )
 
 const retryDelay = 5 * time.Millisecond
@@ -41,7 +44,9 @@ type options struct {
 	hot, separateWriter                   bool
 }
 
-var systems = map[string]func(endpoint string) (client, error){"etcd": dialEtcd, "zookeeper": dialZooKeeper}
+var systems = map[string]func(endpoint string) (client, error){
+	"etcd": dialEtcd, "zookeeper": dialZooKeeper, "doozer": dialDoozer,
+}
 
 var workloads = map[string]func(options, []client){
 	"put": put, "range": get, "lock": lock, "watch-latency": watchLatency, "gap": gap,
@@ -54,7 +59,7 @@ func main() {
 		return
 	}
 	if len(os.Args) < 3 || systems[os.Args[1]] == nil || workloads[os.Args[2]] == nil {
-		check(errors.New("usage: peer-load etcd|zookeeper put|range|lock|watch-latency|gap|first-write|fill|leader [options]"))
+		check(errors.New("usage: peer-load etcd|zookeeper|doozer put|range|lock|watch-latency|gap|first-write|fill|leader [options]"))
 	}
 	o := parseOptions(os.Args[3:])
 	clients := make([]client, o.connections)
@@ -89,6 +94,16 @@ func parseOptions(arguments []string) options {
 	check(flags.Parse(arguments))
 	o.endpoints = strings.Split(*endpoints, ",")
 	return o
+}
+
+// clientTLS returns the configuration for mutual TLS, or nil if the cluster has none.
+func clientTLS() (*tls.Config, error) {
+	ca := os.Getenv("DOOZER_TLSCA")
+	if ca == "" {
+		return nil, nil
+	}
+	files := transport.TLSInfo{TrustedCAFile: ca, CertFile: os.Getenv("DOOZER_TLSCERT"), KeyFile: os.Getenv("DOOZER_TLSKEY")}
+	return files.ClientConfig()
 }
 
 // waitForPort keeps the reconnect backoff of the client libraries out of the startup time.
