@@ -90,6 +90,60 @@ public sealed class ErasureTests
         Assert.True(Erases());
     }
 
+    [Theory]
+    [InlineData(4, true)]
+    [InlineData(5, false)]
+    [InlineData(6, false)]
+    public void Purge_ASnapshotIsSaved_IsCoveredUnlessThatIsOlderThanTheRequestedOne(long saved, bool isStillNeeded)
+    {
+        var policy = new ErasurePolicy(new());
+        policy.OnSnapshotRequested(new(5), lastPurge: new(9), wallMs: 0);
+
+        policy.OnSnapshotSaved(new(saved));
+
+        Assert.Equal(isStillNeeded, policy.NeedsSnapshot(new(9)));
+        Assert.True(policy.NeedsSnapshot(new(10)));
+    }
+
+    [Fact]
+    public void Purge_LongAfterAnother_MakesTheSnapshotsDueInTurnAgain()
+    {
+        var policy = new ErasurePolicy(new());
+        Assert.False(policy.IsSnapshotDue(rank: 1, wallMs: 0));
+        policy.OnSnapshotRequested(new(5), lastPurge: new(9), MinuteMs);
+        policy.OnSnapshotSaved(new(5));
+
+        Assert.False(policy.IsSnapshotDue(rank: 1, 5 * HourMs));
+        Assert.True(policy.IsSnapshotDue(rank: 1, (5 * HourMs) + MinuteMs));
+    }
+
+    [Fact]
+    public void Erasure_TwoSnapshotsWaitForTheTruncation_HappensOnceAfterTheLater()
+    {
+        var policy = new ErasurePolicy(new());
+        foreach (var slot in (long[])[5, 8])
+        {
+            policy.OnSnapshotRequested(new(slot), lastPurge: new(slot), wallMs: 0);
+            policy.OnSnapshotSaved(new(slot));
+        }
+
+        Assert.Equal([false, true, false], ((long[])[7, 8, 9]).Select(slot => policy.TakeErasure(new(slot))));
+    }
+
+    [Theory]
+    [InlineData(ControlPaths.PurgedVersions, true)]
+    [InlineData("/other", false)]
+    public void Erasure_NodeRestartsFromASnapshot_IsRepeatedIfThatFollowsAPurge(string written, bool isRepeated)
+    {
+        var machine = NewMachine();
+        machine.Apply(Set(written, "/a"));
+        var policy = new ErasurePolicy(new());
+
+        policy.OnRestored(SnapshotCodec.Decode(SnapshotCodec.Encode(machine.CaptureAt(machine.Applied), [])));
+
+        Assert.Equal(isRepeated, policy.TakeErasure(machine.Applied));
+    }
+
     private static Replica Create(NodeId self)
     {
         var chunks = SnapshotCodec.Encode(NewMachine().CaptureAt(Slot.Zero), [new(new(1), new(Voters))]);

@@ -1,3 +1,4 @@
+using CsCheck;
 using Orleans.Doozer.Consensus;
 using static Orleans.Doozer.KeyStore.Tests.Commands;
 
@@ -6,46 +7,60 @@ namespace Orleans.Doozer.KeyStore.Tests;
 /// <summary>Tests which part of the history a purge hides.</summary>
 public sealed class PurgeTests
 {
-    private readonly StateMachine _machine = NewMachine();
-
-    public PurgeTests()
-    {
-        _machine.Apply(Set("/a/secret", "plain"), Set("/a/secrets"), Set("/a/secret", "cipher"), Set("/b"));
-        _machine.Apply(Set(ControlPaths.PurgedVersions, "/a/secret"), Set("/a/secret", "later"));
-    }
-
-    [Theory]
-    [InlineData("/a/secret", 1, true)]
-    [InlineData("/a/secret", 3, true)]
-    [InlineData("/a/secret/below", 3, true)]
-    [InlineData("/a/secrets", 2, false)]
-    [InlineData("/a/secret", 6, false)]
-    public void Change_AfterAPurge_IsHiddenOnlyIfItIsEarlierAndWithinThePath(string path, long revision, bool isHidden) =>
-        Assert.Equal(isHidden, _machine.History.IsPurged(path, new(revision)));
-
-    [Theory]
-    [InlineData("/", 3, 3L)]
-    [InlineData("/a/secret/below", 1, 3L)]
-    [InlineData("/a/secret", 4, null)]
-    [InlineData("/a/secrets", 1, null)]
-    public void Scope_AfterAPurge_IsAffectedOnlyUpToThePathsLastChange(string scope, long from, long? last) =>
-        Assert.Equal(last, _machine.History.FindLastPurged(scope, new(from))?.Value);
+    private static readonly string[] Files = ["/a/secret", "/a/secrets", "/ab", "/b/c/d", "/b/e"];
+    private static readonly string[] Scopes = [.. Files, "/", "/a", "/b", "/b/c", "/a/secret/below", "/unchanged"];
 
     [Fact]
-    public void Purge_OfAParentAndThenOfAnUnchangedPath_KeepsTheEarlierOnes()
-    {
-        _machine.Apply(Set(ControlPaths.PurgedVersions, "/a"), Set(ControlPaths.PurgedVersions, "/c"));
+    public void History_AfterGeneratedWritesAndPurges_HidesTheEarlierChangesWithinEachPath() => Gen.Int.Seeded().Sample(
+        seed =>
+        {
+            var random = new Random(seed);
+            var machine = NewMachine(history: random.Next(3, 12));
+            var changes = new List<Change>();
+            var purges = new List<(string Path, List<Change> Hidden)>();
+            for (var revision = 1; revision <= 40; revision++)
+            {
+                var command = Set(Files[random.Next(Files.Length)]);
+                if (random.Next(3) == 0)
+                {
+                    var scope = Scopes[random.Next(Scopes.Length)];
+                    purges.Add((scope, changes.FindAll(change => DoozerPath.IsAtOrBelow(change.Path, scope))));
+                    command = Set(ControlPaths.PurgedVersions, scope);
+                }
 
-        Assert.True(_machine.History.IsPurged("/a/secret", new(6)));
-        Assert.Null(_machine.History.FindLastPurged("/c", new(1)));
-    }
+                machine.Apply(command);
+                changes.Add(new(command.Write.Path, machine.Current.Revision));
+                changes.RemoveAll(change => change.Revision < machine.History.Oldest);
+                changes.ForEach(change => AssertHidden(machine.History, change, purges));
+            }
+        },
+        iter: 30);
 
     [Fact]
     public void Purge_NodeRestartsFromAnEarlierSnapshot_HidesTheSameChanges()
     {
-        var restarted = Reload(_machine, new Slot(1));
+        var machine = NewMachine();
+        machine.Apply(Set("/a/secret", "plain"), Set("/b"));
+        var restarted = Reload(machine, new Slot(1));
+
         restarted.Apply(Set("/a/secret", "newer"), Set(ControlPaths.PurgedVersions, "/a/secret"));
 
-        Assert.Equal(5, restarted.History.FindLastPurged("/a/secret", new(5))?.Value);
+        Assert.Equal(3, restarted.History.FindLastPurged("/a/secret", new(3))?.Value);
     }
+
+    private static void AssertHidden(History history, Change change, List<(string Path, List<Change> Hidden)> purges)
+    {
+        Assert.Equal(purges.Exists(purge => purge.Hidden.Contains(change)), history.IsPurged(change.Path, change.Revision));
+        foreach (var scope in Scopes)
+        {
+            var last = purges
+                .Where(purge => DoozerPath.IsAtOrBelow(purge.Path, scope) || DoozerPath.IsAtOrBelow(scope, purge.Path))
+                .SelectMany(purge => purge.Hidden)
+                .Where(hidden => hidden.Revision >= change.Revision)
+                .Max(hidden => (Revision?)hidden.Revision);
+            Assert.Equal(last, history.FindLastPurged(scope, change.Revision));
+        }
+    }
+
+    private sealed record Change(string Path, Revision Revision);
 }

@@ -61,6 +61,72 @@ public sealed class ValueArchiveTests
         Assert.Equal([true, false, true, false], new[] { first, second, deleted, current }.Select(cell => cell.IsEmpty));
     }
 
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(2, 2)]
+    [InlineData(5, 4)]
+    [InlineData(7, 7)]
+    public void Move_LargeValuesExceedTheBudget_MovesTheOldestInSmallAppends(int budgetValues, int moved)
+    {
+        var cells = Enumerable.Range(0, 8).Select(_ => Write("/a", 20_000)).ToList();
+        _machine.Apply(Set("/small"));
+
+        _archive.Move(_machine.History, _machine.LogBytes, budgetValues * cells[0].Length);
+
+        Assert.Equal(Enumerable.Range(0, 8).Select(index => index < moved), cells.Select(cell => cell.IsEmpty));
+        Assert.Equal(moved * cells[0].Length, _archive.Bytes);
+        Assert.Equal(moved switch { 0 => 0, 7 => 9, _ => moved + 1 }, _archive.MovedThrough.Value);
+    }
+
+    [Fact]
+    public void Move_BudgetEndsBeforeALargeValue_KeepsTheLaterSmallOnesToo()
+    {
+        ValueCell[] cells = [Write("/a", 40_000), Write("/a"), Write("/a")];
+
+        _archive.Move(_machine.History, _machine.LogBytes, budgetBytes: 30_000);
+
+        Assert.DoesNotContain(cells, cell => cell.IsEmpty);
+        Assert.Equal(default, _archive.MovedThrough);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Move_AfterTheValuesReturnedOrTheStateWasReplaced_StartsAtTheOldestRevision(bool movesBack)
+    {
+        _machine.Apply(Set("/small"));
+        _archive.Move(_machine.History, _machine.LogBytes, Budget);
+        Assert.Equal(_machine.Current.Revision, _archive.MovedThrough);
+
+        (movesBack ? _archive.MoveBack : (Action)_archive.Reset)();
+
+        Assert.Equal(default, _archive.MovedThrough);
+    }
+
+    [Fact]
+    public void NeededCells_OfAStateOrOfChanges_AreExactlyTheirs()
+    {
+        ValueCell[] cells = [Write("/a"), Write("/b"), Write("/a"), Write("/a"), Write("/b")];
+
+        Assert.Equal(cells[..2], NeededCells.OfState(_machine.History, new(2), new(5), "/"));
+        Assert.Equal([cells[1], cells[2], cells[0]], NeededCells.OfChanges(_machine.History, new(2), revisions: 2, _ => true));
+    }
+
+    [Theory]
+    [InlineData("", false)]
+    [InlineData(EncryptedValue.Prefix, true)]
+    public void Cell_IsEmpty_StillKnowsItsLengthAndWhetherItIsEncrypted(string prefix, bool isEncrypted)
+    {
+        _machine.Apply(Set("/a", prefix.PadRight(1000, 'x')));
+        var cell = NeededCells.OfFile(_machine.Current, "/a")!;
+        var length = cell.Content.Length;
+        Write("/a");
+
+        _archive.Move(_machine.History, _machine.LogBytes, Budget);
+
+        Assert.Equal((true, length, isEncrypted), (cell.IsEmpty, cell.Length, cell.IsEncrypted));
+    }
+
     [Fact]
     public void MoveBack_FileIsUnreadable_ReadsAndReportsItOnce()
     {
@@ -136,7 +202,7 @@ public sealed class ValueArchiveTests
     [Fact]
     public void Release_StateMachineWasReplaced_ClosesItsFiles()
     {
-        Write("/a");
+        var cell = Write("/a");
         Write("/a");
         _archive.Move(_machine.History, _machine.LogBytes, Budget);
 
@@ -144,6 +210,8 @@ public sealed class ValueArchiveTests
         _archive.Release(default);
 
         Assert.True(Assert.Single(_files).IsClosed);
+        Assert.False(cell.TryFill());
+        Assert.Empty(_lost);
     }
 
     private static Command DrawWrite(Random random)
@@ -189,9 +257,9 @@ public sealed class ValueArchiveTests
         Assert.Equal(expected.Show(), actual.Show());
     }
 
-    private ValueCell Write(string path)
+    private ValueCell Write(string path, int length = 1000)
     {
-        _machine.Apply(Set(path, $"{_machine.Applied}".PadRight(1000)));
+        _machine.Apply(Set(path, $"{_machine.Applied}".PadRight(length)));
         return NeededCells.OfFile(_machine.Current, path)!;
     }
 

@@ -6,7 +6,11 @@ namespace Orleans.Doozer.Streaming.Tests;
 public sealed class StreamSimulationTests
 {
     [Fact]
-    public void Reader_WithFixedSeeds_KeepsItsGuaranteeAndItsBound() => Run(first: 0, count: 200);
+    public void Reader_WithFixedSeeds_KeepsItsGuaranteeAndItsBound() => Run(first: 0, count: 40);
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
+    public void Reader_WithMoreSeeds_KeepsItsGuaranteeAndItsBound() => Run(first: 40, count: 160);
 
     [Fact]
     [Trait(Tier.Name, Tier.Scheduled)]

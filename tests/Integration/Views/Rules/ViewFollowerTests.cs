@@ -1,0 +1,102 @@
+namespace Orleans.Doozer.Views.Tests;
+
+public sealed class ViewFollowerTests : IDisposable
+{
+    private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
+
+    private readonly ScriptedView _view = new() { IsHeld = true };
+
+    private ViewFollower Follower => _view.Follower;
+
+    public void Dispose() => _view.Dispose();
+
+    [Fact]
+    public async Task Queries_ArriveDuringAStep_ShareTheNextOne()
+    {
+        Task[] queries = [Follower.CatchUpAsync(default), Follower.CatchUpAsync(default), Follower.CatchUpAsync(default)];
+        Assert.Single(_view.Requests);
+
+        await _view.AnswerAsync();
+        await queries[0].WaitAsync(TestTimes.Hang);
+        Assert.False(queries[1].IsCompleted);
+        await _view.AnswerAsync();
+
+        await Task.WhenAll(queries).WaitAsync(TestTimes.Hang);
+        Assert.Empty(_view.Requests);
+    }
+
+    [Fact]
+    public async Task Step_Fails_FailsOnlyItsOwnQueries()
+    {
+        var first = Follower.CatchUpAsync(default);
+        var second = Follower.CatchUpAsync(default);
+
+        await _view.AnswerAsync(new InvalidOperationException("denied"));
+        await _view.AnswerAsync();
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() => first.WaitAsync(TestTimes.Hang));
+        await second.WaitAsync(TestTimes.Hang);
+    }
+
+    [Theory]
+    [InlineData(false, "try again later")]
+    [InlineData(true, "doozer status")]
+    public async Task Step_Hangs_FailsEachQueryAfterItsOwnTimeWithTheRemedy(bool isLoaded, string remedy)
+    {
+        if (isLoaded)
+        {
+            _ = Follower.CatchUpAsync(default);
+            await _view.AnswerAsync();
+        }
+
+        Task[] early = [Follower.CatchUpAsync(default), Follower.CatchUpAsync(default)];
+        _view.Time.Advance(Minute);
+        var late = Follower.CatchUpAsync(default);
+
+        await Assert.AllAsync(early, async query => Assert.Contains(
+            remedy, (await Assert.ThrowsAsync<DoozerUnavailableException>(() => query.WaitAsync(TestTimes.Hang))).Message));
+        await _view.AnswerAsync();
+        await _view.AnswerAsync();
+        await late.WaitAsync(TestTimes.Hang);
+    }
+
+    [Fact]
+    public async Task Lag_AfterASlowStep_CountsFromItsStart()
+    {
+        _view.Time.Advance(Minute);
+        _ = Follower.CatchUpAsync(default);
+        _view.Time.Advance(Minute / 60);
+
+        await _view.AnswerAsync();
+
+        Assert.Equal(Minute / 60, Follower.Lag);
+    }
+
+    [Fact]
+    public void Dispose_DuringAStep_CancelsItsRequest()
+    {
+        _ = Follower.CatchUpAsync(default);
+
+        Follower.Dispose();
+
+        Assert.True(_view.Requests.Peek().Token.IsCancellationRequested);
+    }
+
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(2, false)]
+    public async Task States_TwoAreUnreadable_AreNamedUpToALimitUntilBothCanBeRead(int limit, bool countsTheRest)
+    {
+        _view.IsHeld = false;
+        _view.States["first"] = ScriptedView.Damaged;
+        _view.States["second"] = ScriptedView.Damaged;
+
+        var text = Follower.DescribeUnreadable(await Follower.CatchUpAsync(default), limit)!;
+
+        Assert.Contains("account/first", text);
+        Assert.Equal((!countsTheRest, countsTheRest), (text.Contains("account/second"), text.Contains("2 states")));
+        _view.States["first"] = "x";
+        _view.States["second"] = "y";
+        Assert.Null(Follower.DescribeUnreadable(await Follower.CatchUpAsync(default)));
+    }
+}
