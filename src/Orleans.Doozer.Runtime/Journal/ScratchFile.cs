@@ -13,7 +13,7 @@ namespace Orleans.Doozer.Runtime.Journal;
 /// <remarks>
 /// The file is encrypted with a key that never leaves the process. A purged value therefore has no readable copy here, and the
 /// authentication tags detect damage. Adjacent records share a block, because a call of the cipher or the kernel costs as much
-/// as several kilobytes, and a watch reads the records in their order.
+/// as several kilobytes. A watch reads the previous values of its changes in this order, and often their new values too.
 /// </remarks>
 internal sealed class ScratchFile : IValueFile
 {
@@ -151,10 +151,14 @@ internal sealed class ScratchFile : IValueFile
     {
         lock (_lock)
         {
-            foreach (var block in _cache)
+            for (var i = _cache.Count - 1; i >= 0; i--)
             {
+                var block = _cache[i];
                 if (position >= block.Start && position < block.End)
                 {
+                    // Scattered reads must not evict the block of the sequential ones.
+                    _cache.RemoveAt(i);
+                    _cache.Add(block);
                     block.Content.AsSpan(position - block.Start, record.Length).CopyTo(record);
                     return true;
                 }

@@ -58,6 +58,20 @@ public sealed class ScratchFileTests : IDisposable
     }
 
     [Fact]
+    public void File_HasTwoEqualRecords_ShowsNeitherThemNorThatTheyAreEqual()
+    {
+        var record = new byte[10_000];
+        var positions = _file.Append([record, record]);
+        var stored = new byte[_file.Length];
+
+        Assert.Equal(stored.Length, RandomAccess.Read(HandleOf(_file), stored, fileOffset: 0));
+
+        Assert.Distinct([Start(record, 0), Start(stored, positions[0]), Start(stored, positions[1])]);
+
+        static string Start(byte[] bytes, int position) => Convert.ToHexString(bytes, position, length: 32);
+    }
+
+    [Fact]
     public void Read_AfterDisposal_ReturnsNothingAndReportsNoFailure()
     {
         Append(1000, 1000);
