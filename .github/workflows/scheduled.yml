@@ -12,7 +12,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [seeds, fuzzing, tests, system, kubernetes, kubernetes_silos, drills, hosts, outages, partitions,
+        part: [seeds, fuzzing, repeats, tests, system, kubernetes, kubernetes_silos, drills, hosts, outages, partitions,
           disks, stops, streams, upgrade, windows, coverage, mutants, features]
     runs-on: ubuntu-24.04
     timeout-minutes: 60

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Microsoft.Extensions.Logging;
 
 namespace Orleans.Doozer.SystemTests;
@@ -8,6 +9,19 @@ public sealed class BuildRuleTests : IDisposable
     private readonly string _root = Directory.CreateTempSubdirectory("doozer-build-").FullName;
 
     public void Dispose() => Directory.Delete(_root, recursive: true);
+
+    [Fact]
+    public void NightlyWorkflow_Parts_AreThoseOfTheScript()
+    {
+        Assert.Equal(ListOf(".ci/scheduled", @"all=\(([^)]+)"), ListOf(".github/workflows/scheduled.yml", @"part: \[([^\]]+)"));
+
+        static string[] ListOf(string file, string pattern)
+        {
+            var match = Regex.Match(File.ReadAllText(Path.Combine(Programs.Root, file)), pattern);
+            Assert.True(match.Success, $"{file} has no list of parts");
+            return Regex.Split(match.Groups[1].Value, @"[\s,]+");
+        }
+    }
 
     [Fact]
     [Trait(Tier.Name, Tier.Scheduled)]
