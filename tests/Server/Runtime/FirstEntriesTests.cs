@@ -16,16 +16,15 @@ public sealed class FirstEntriesTests
 
     /// <summary>The epoch exceeds every revision of the old cluster, whose conditional writes must not succeed.</summary>
     [Theory]
-    [InlineData(false, false)]
-    [InlineData(false, true)]
-    [InlineData(true, false)]
-    [InlineData(true, true)]
-    public void CreateState_StoreWasMissingInARestoreOrRecovery_StartsAboveTheEpoch(bool isRestore, bool isRunning)
+    [InlineData(false)]
+    [InlineData(true)]
+    public void CreateState_StoreWasMissingInARestoreOrRecovery_StartsAboveTheEpoch(bool isRestore)
     {
         const long Epoch = 5 * ClusterIncarnation.MinEpoch;
         var cluster = isRestore ? ClusterIncarnation.Restore("new", Epoch, []) : ClusterIncarnation.Parse("old").Recover(Epoch);
+        var services = LoneNode.CreateServices(Self, _journal, new StillClock());
 
-        var state = FirstEntries.CreateState(cluster.Text, LoneNode.CreateServices(Self, _journal, new StillClock()), isRunning);
+        var state = FirstEntries.CreateState(cluster.Text, services, isRunning: false);
 
         var view = SnapshotCodec.Decode(SnapshotCodec.Encode(state, [], Backup.ChunkBytes)).View;
         Assert.InRange(view.Revision.Value, Epoch, long.MaxValue);

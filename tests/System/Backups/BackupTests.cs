@@ -53,7 +53,8 @@ public sealed class BackupTests(SharedNode shared) : IDisposable
         await writing;
         var revision = backup.Output["revision ".Length..backup.Output.IndexOf(':', StringComparison.Ordinal)];
         var ports = TestPorts.TakeForDoozerd(2);
-        string[] arguments = ["-l", $"127.0.0.1:{ports[0]}", "-w", "false", "-d", Path.Combine(_root, "n0")];
+        string[] arguments =
+            ["-l", $"127.0.0.1:{ports[0]}", "-w", "false", "-d", Path.Combine(_root, "n0"), "--stores", "default,a"];
         var restore = await Programs.RunAsync(Programs.Doozerd, ["restore", file, "--all-stopped", .. arguments]);
         Assert.True(restore.ExitCode == 0, restore.Error);
         await using var restored = new DoozerdProcess("127.0.0.1", ports[0], arguments);
@@ -61,6 +62,10 @@ public sealed class BackupTests(SharedNode shared) : IDisposable
 
         Assert.Equal((await DoozerAsync(old, "-r", revision, "dump", "/**")).Output, (await DoozerAsync(restored, "dump", "/**")).Output);
         Assert.True(await RevisionAsync(restored) > await RevisionAsync(old));
+
+        // The backup lacks this store, whose old revisions must not return either.
+        await Wait.UntilAsync(async () => (await DoozerAsync(restored, "--store", "a", "nop")).ExitCode == 0, "the store serves");
+        Assert.True(await RevisionAsync(restored, "a") > ClusterIncarnation.MinEpoch);
 
         await using var joining = new DoozerdProcess(ports[1], ports[0], Path.Combine(_root, "n1"));
         await joining.StartAsync();
@@ -73,8 +78,8 @@ public sealed class BackupTests(SharedNode shared) : IDisposable
         Assert.Equal("x", (await DoozerAsync(restored, "get", "/since")).Output);
     }
 
-    private static async Task<long> RevisionAsync(DoozerdProcess node) =>
-        long.Parse((await DoozerAsync(node, "rev")).Output, System.Globalization.CultureInfo.InvariantCulture);
+    private static async Task<long> RevisionAsync(DoozerdProcess node, string store = "default") =>
+        long.Parse((await DoozerAsync(node, "--store", store, "rev")).Output, System.Globalization.CultureInfo.InvariantCulture);
 
     private static Task<ProgramResult> DoozerAsync(DoozerdProcess node, params string[] arguments) =>
         Programs.RunAsync(Programs.Doozer, arguments, uri: node.Uri);
