@@ -1,3 +1,4 @@
+using CsCheck;
 using static Orleans.Doozer.KeyStore.Tests.Commands;
 
 namespace Orleans.Doozer.KeyStore.Tests;
@@ -128,6 +129,11 @@ public sealed class ExpiringFileTests
         Apply(NowMs + 30_001, _machine.Leases.Expiring.PlanDeletions(NowMs + 30_001));
         Assert.False(Exists("/left"));
     }
+
+    // Real IDs are random, so most of them look like a deadline far in the future.
+    [Fact]
+    public void Restore_FileHasAnyOrdinaryLease_DropsIt() =>
+        Gen.Long[1, long.MaxValue].Seeded().Sample(id => Assert.False(Backup.Survives(new(id), NowMs)));
 
     private void Upgrade() => _machine.Apply(Set(FormatFile, "7"));
 

@@ -36,11 +36,16 @@ public sealed class ValueArchiveTests
                 archive.Release(machine.OldestState);
                 archive.Move(machine.History, machine.LogBytes - random.Next(3000), random.Next(5_000, 100_000));
                 archive.Gather(machine.History);
+
+                // A reader releases the values that it has loaded some seconds later.
+                var loaded = NeededCells.OfChanges(machine.History, machine.History.Oldest, revisions: 2, _ => true).ToList();
+                Assert.All(loaded, cell => Assert.True(cell.TryFill()));
                 if (random.Next(30) == 0)
                 {
                     archive.MoveBack();
                 }
 
+                loaded.ForEach(cell => cell.Empty());
                 AssertSamePast(plain, machine, archive, files, random);
             }
         },

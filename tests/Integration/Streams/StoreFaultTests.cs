@@ -13,10 +13,6 @@ public sealed class StoreFaultTests
 {
     private const string Key = "key";
 
-    // These exceed the reader's cache, so that it must read some of them again.
-    private const int LargeBatches = 7;
-    private const int LargeBytes = 900_000;
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -27,9 +23,11 @@ public sealed class StoreFaultTests
             .AddSingleton(services => FaultyClient.Create(services.GetRequiredService<DoozerClient>(), losesReplies)));
         var streams = application.Streams;
         var rejects = true;
+        var calls = 0;
         streams.Inbox.Work = (subscriber, number) => subscriber switch
         {
-            "large" => streams.Inbox.Gate.Task,
+            // The reader reads a batch again before it repeats a call.
+            "repeated" when Interlocked.Increment(ref calls) == 1 => throw new InvalidOperationException("a brief failure"),
             "plain" when number == 2 && rejects => throw new EventRejectedException("The server is down."),
             _ => Task.CompletedTask,
         };
@@ -38,32 +36,24 @@ public sealed class StoreFaultTests
             grain.Box.Applied.Add(number);
             commit.Publish(grain.Stream(), new Numbered(number));
         });
-        var stream = streams.StreamOf(Key, OnceGrain.First);
-        await stream.SubscribeAsync(streams.Inbox.ObserverOf("plain"));
+        await streams.StreamOf(Key, OnceGrain.First).SubscribeAsync(streams.Inbox.ObserverOf("plain"));
 
-        for (var number = 0; number < LargeBatches; number++)
-        {
-            await streams.StreamOf("large").OnNextAsync(new(number) { Body = new byte[LargeBytes] });
-        }
-
-        await stream.OnNextAsync(new(1));
-        await stream.OnNextAsync(new(2));
-        await stream.OnNextAsync(new(3));
-        await streams.Inbox.ExpectAsync("plain", 1, 3);
-        streams.Inbox.Gate.SetResult();
+        await streams.PublishAsync(["repeated"], [1, 2]);
+        await streams.PublishAsync([Key], [1, 2, 3], OnceGrain.First);
         await streams.UntilFilesAsync(queued: 0, failed: 1);
         rejects = false;
         await Batches.CreateRepair(application.Store)
             .RetryAsync(StreamSelector.All.FindToRetry(await streams.SurveyAsync()), default);
 
         await streams.UntilFilesAsync(queued: 0);
-        Assert.Equal(Enumerable.Range(0, LargeBatches), Received("large"));
+        Assert.Equal([1, 2], Received("repeated"));
         Assert.Equal([1, 3, 2], Received("plain"));
         Assert.Equal([1, 2, 3], Received(Key));
         Assert.Equal([1, 2, 3], (await application.ReadAsync(typeof(OnceGrain), Key)).Applied);
+        var repeated = streams.Inbox.Deliveries.First(each => each.Subscriber == "repeated").Token.SequenceNumber;
         string[] stages =
         [
-            @"ReadPageAsync .*/\d/\*", @"WatchAsync .*/\d/\*", @"GetAsync .*events/\d/\d+", @"GetAsync .*/handled",
+            @"ReadPageAsync .*/\d/\*", @"WatchAsync .*/\d/\*", $@"GetAsync .*events/\d/{repeated:D16}", "GetAsync .*/handled",
             @"StatAsync .*events/\d/\d+", "CommitAsync Append", "CommitAsync Set .*/handled", "CommitAsync Delete .* of 3",
         ];
         var failed = string.Join('\n', ((FaultyClient)application.Silo.GetRequiredService<IDoozer>()).Failed);

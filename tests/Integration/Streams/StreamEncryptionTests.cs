@@ -11,6 +11,10 @@ namespace Orleans.Doozer.Streaming.Tests;
 public sealed class StreamEncryptionTests
 {
     private const string Key = "secret";
+    private const string State = $"^/grain/.*{Key}/state$";
+
+    private static readonly string[] Kinds =
+        [@"events/\d/", "events/delayed/", @"events/failed/\d/", "/reasons/", "/blocked/", "/handled$", State];
 
     [Theory]
     [InlineData(true)]
@@ -43,8 +47,11 @@ public sealed class StreamEncryptionTests
 
         await streams.StreamOf(Key, OnceGrain.First).OnNextAsync(new(1));
         await streams.StreamOf($"{Key}-blocked", Implicit, application.Silo).OnNextAsync(new(3));
-        await Wait.UntilAsync(async () => await application.Store.WalkAsync($"{Root}/blocked/**").AnyAsync(), "a batch has a record");
+        await Wait.UntilAsync(
+            async () => await application.Store.WalkAsync($"{Root}/blocked/**").AnyAsync(), "the blocking batch has a record");
         await streams.UntilFilesAsync(queued: 1, failed: 1);
+        var file = await application.Store.WalkAsync($"{Root}/failed/*/*").SingleAsync();
+        Assert.Equal(Key, DoozerStreamBatch.Parse(file, Batches.Serializer, Batches.Keys).StreamId.GetKeyAsString());
         isBroken = false;
         var failed = StreamSelector.All.FindToRetry(await streams.SurveyAsync());
         await Batches.CreateRepair(application.Store).RetryAsync(failed, default);
@@ -54,14 +61,12 @@ public sealed class StreamEncryptionTests
         var end = await application.Store.SetAsync("/end", "", Revision.Clobber);
         var written = await application.Store.WatchAsync("/**", start.Next).TakeWhile(change => change.Revision < end)
             .Where(change => change.Kind == DoozerEventKind.Set).ToListAsync();
-        Assert.DoesNotContain(written, file => Encoding.Latin1.GetString(file.Value.Span).Contains(Key, StringComparison.Ordinal));
-        string[] kinds =
-            [@"events/\d/", "events/delayed/", @"events/failed/\d/", "/reasons/", "/blocked/", "/handled$", $"/grain/.*{Key}/state"];
-        Assert.All(kinds, kind =>
-        {
-            var files = written.FindAll(file => Regex.IsMatch(file.Path, kind));
-            Assert.NotEmpty(files);
-            Assert.All(files, file => Assert.True(ValueCodec.IsEncrypted(file.Value.Span), file.Path));
-        });
+        Assert.DoesNotContain(written, each => Encoding.Latin1.GetString(each.Value.Span).Contains(Key, StringComparison.Ordinal));
+        Assert.All(Kinds, kind => Assert.Contains(written, each => Regex.IsMatch(each.Path, kind)));
+
+        // Marks have only bits, and the records of subscribers only a class and its namespace.
+        var secrets = written.Where(each => Regex.IsMatch(each.Path, $"^{Root}/|{State}"))
+            .Where(each => !Regex.IsMatch(each.Path, "/applied/.*/[0-9a-f]{32}$|/subscribers/"));
+        Assert.All(secrets, each => Assert.True(ValueCodec.IsEncrypted(each.Value.Span), each.Path));
     }
 }

@@ -67,6 +67,28 @@ public sealed class UniqueKeyTests : IsolatedStoreTest
     }
 
     [Fact]
+    public async Task Write_StateHasTwoKeys_IsRefusedIfEitherIsTakenWhateverTheOtherIs()
+    {
+        using var host = await ViewApplication.StartAsync(Store.Client, silo => silo.AddDoozerGrainStorageAsDefault()
+            .AddViews<NamedStateGrain>()
+            .AddUniqueKey<NamedStateGrain, Box>("value", box => box.Value == 0 ? null : $"{box.Value}"));
+        await host.Services.WriteAsync("ann", "taken", 1);
+        await host.Services.WriteAsync("bob", "own", 2);
+        (string? Text, int Value, string Key)[] writes =
+        [
+            (null, 1, "value"), ("own", 1, "value"), ("free", 1, "value"),
+            ("taken", 0, "text"), ("taken", 2, "text"), ("taken", 3, "text"),
+        ];
+
+        await Assert.AllAsync(writes, async write =>
+        {
+            var refusal = await Assert.ThrowsAsync<DuplicateKeyException>(
+                () => host.Services.WriteAsync("bob", new Box { Text = write.Text, Value = write.Value }));
+            Assert.Equal(write.Key, refusal.KeyName);
+        });
+    }
+
+    [Fact]
     public async Task Write_InAFullStore_TakesNoKeyAndQueriesStillWork()
     {
         await using var cluster =

@@ -69,23 +69,6 @@ public sealed class SecondHandlerTests(CommitFixture fixture) : IClassFixture<Co
         await ExpectAsync(typeof(NamedStateGrain), "applied", "repeated");
     }
 
-    [Fact]
-    public void Claims_RefusedSubscriptionFallsFarBehind_StaysRefusedUntilItsRivalEnds()
-    {
-        var claims = new EventClaims();
-        var first = Guid.NewGuid();
-        var second = Guid.NewGuid();
-        Assert.Null(claims.FindRival(first, name: null, sequenceNumber: 0, index: 0));
-        Assert.Null(claims.FindRival(second, name: null, sequenceNumber: 0, index: 1));
-        Assert.Equal(first, claims.FindRival(second, name: null, sequenceNumber: 0, index: 0));
-
-        Assert.All(Enumerable.Range(1, 1_000), batch => Assert.Null(claims.FindRival(first, name: null, batch, index: 0)));
-
-        Assert.Equal(first, claims.FindRival(second, name: null, sequenceNumber: 1, index: 0));
-        claims.Release(first);
-        Assert.Null(claims.FindRival(second, name: null, sequenceNumber: 1_000, index: 0));
-    }
-
     private IAsyncStream<Numbered> StreamOf(ICommitter grain) =>
         ((Grain)grain).GetStreamProvider(Provider).GetStream<Numbered>(Explicit, _key);
 

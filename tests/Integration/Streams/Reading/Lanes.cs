@@ -9,9 +9,9 @@ internal static class Lanes
 
     public static TimeSpan At(double seconds) => TimeSpan.FromSeconds(seconds);
 
-    public static PendingBatch Batch(long revision, TimeSpan readAt = default, int size = 0)
+    public static PendingBatch Batch(long revision, TimeSpan readAt = default, int size = 0, int stream = 0)
     {
-        var file = Batches.File(revision, Batches.Stream(0), size);
+        var file = Batches.File(revision, Batches.Stream(stream), size);
         Assert.True(Batches.Decoder.TryRead(file, out var content, out _));
         return new(file, content, readAt);
     }

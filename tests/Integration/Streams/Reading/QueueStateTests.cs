@@ -164,6 +164,28 @@ public sealed class QueueStateTests
     }
 
     [Fact]
+    public void Reading_SlowSubscriberFillsTheCache_PausesOnlyBriefly()
+    {
+        Read([.. Enumerable.Range(0, 5).Select(_ => Next(size: 1_000_000))]);
+        Assert.Equal((true, true), (_state.IsFull, _state.IsBusy));
+
+        Sweep(BatchCache.MaxAge / 2);
+
+        Assert.False(_state.IsFull);
+    }
+
+    [Fact]
+    public void Move_ItsFileHasLeftTheQueue_MakesTheNextPageLinearizable()
+    {
+        _revision = 1;
+        Read(File(1, "junk"u8.ToArray()));
+
+        _state.OnRemoved(Assert.IsType<Move>(Assert.Single(Sweep())), revision: null);
+
+        Assert.Equal(DoozerRead.Linearizable, _state.BeginRead(_now).Read);
+    }
+
+    [Fact]
     public void Calls_HangWithLargeBatches_AreBoundedAndThenContinue()
     {
         Read([.. Enumerable.Range(0, 20).Select(stream => Next(stream, size: 1_000_000))]);

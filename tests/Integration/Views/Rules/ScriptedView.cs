@@ -29,7 +29,9 @@ internal sealed class ScriptedView : IViewStore, IDisposable
 
     public bool IsHeld { get; set; }
 
-    public static ReadStatus Status => new(default, null, new(1), 0, "cluster");
+    public string Cluster { get; set; } = "first";
+
+    private ReadStatus Status => new(default, null, new(1), 0, Cluster);
 
     public static StoredState StateOf(string key)
     {

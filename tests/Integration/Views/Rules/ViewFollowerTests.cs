@@ -73,6 +73,19 @@ public sealed class ViewFollowerTests : IDisposable
     }
 
     [Fact]
+    public async Task Query_AnotherClusterHasTheSameRevision_LoadsItsStates()
+    {
+        _view.IsHeld = false;
+        _view.States["grain"] = "old";
+        await Follower.CatchUpAsync(default);
+        _view.States["grain"] = "new";
+
+        _view.Cluster = "second";
+
+        Assert.Equal("new", Assert.Single((await Follower.CatchUpAsync(default)).Entries).Key);
+    }
+
+    [Fact]
     public void Dispose_DuringAStep_CancelsItsRequest()
     {
         _ = Follower.CatchUpAsync(default);
