@@ -16,7 +16,7 @@ internal static class PeerLoad
             return program;
         }
 
-        Console.Error.WriteLine("building the load generator for etcd and ZooKeeper");
+        Console.Error.WriteLine("building the Go load generator");
         var build = new LoadProgram("go", ["build", "-o", program, .. sources])
         {
             Variables = new Dictionary<string, string>
@@ -33,7 +33,7 @@ internal static class PeerLoad
         }
         catch (UsageException exception)
         {
-            throw new UsageException($"cannot build the load generator for etcd and ZooKeeper: {exception.Message}; {Remedy}");
+            throw new UsageException($"cannot build the Go load generator: {exception.Message}; {Remedy}");
         }
     }
 }
