@@ -74,7 +74,7 @@ internal sealed class CommandCheck(World world)
         }
     }
 
-    /// <summary>Checks a <c>wait</c> or a <c>watch</c> with a timeout. Only a quorum can confirm that nothing is missing.</summary>
+    /// <summary>Checks a <c>wait</c> or a <c>watch</c> with a timeout. Only a quorum can confirm its result.</summary>
     public async Task CheckTimedWaitAsync(ShellCommand command, Revision from, TimeSpan timeout, bool printsAll)
     {
         const string NoChange = "no change within the timeout";

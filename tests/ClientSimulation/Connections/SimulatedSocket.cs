@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Connections;
 
 namespace Orleans.Doozer.ClientSimulation;
 
-/// <summary>A TCP connection in virtual time. Each direction delivers its bytes in order, until the connection is reset.</summary>
+/// <summary>A TCP connection in virtual time. Each direction delivers its bytes in order, until a reset.</summary>
 internal sealed class SimulatedSocket
 {
     private readonly World _world;

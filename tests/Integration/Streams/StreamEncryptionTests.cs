@@ -61,7 +61,7 @@ public sealed class StreamEncryptionTests
         var end = await application.Store.SetAsync("/end", "", Revision.Clobber);
         var written = await application.Store.WatchAsync("/**", start.Next).TakeWhile(change => change.Revision < end)
             .Where(change => change.Kind == DoozerEventKind.Set).ToListAsync();
-        Assert.DoesNotContain(written, each => Encoding.Latin1.GetString(each.Value.Span).Contains(Key, StringComparison.Ordinal));
+        Assert.DoesNotContain(written, each => Encoding.Latin1.GetString(each.Value.Span).Contains(Key));
         Assert.All(Kinds, kind => Assert.Contains(written, each => Regex.IsMatch(each.Path, kind)));
 
         // Marks have only bits, and the records of subscribers only a class and its namespace.

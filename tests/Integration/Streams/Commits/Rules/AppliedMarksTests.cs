@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 
 namespace Orleans.Doozer.Streaming.Tests;
 
@@ -38,6 +39,22 @@ public sealed class AppliedMarksTests
             () => AppliedMarks.Decide(item, batch.Revision, path, marks, ValueCodec.Create(Batches.Keys)));
 
         Assert.Contains(path, error.Message);
+    }
+
+    [Theory]
+    [InlineData(null, 9, "0002")]
+    [InlineData("0002", 0, "0102")]
+    [InlineData("01", 17, "010002")]
+    public void Marks_OfAnotherEventOfTheBatch_AreExtendedInTheStoredFormat(string? before, int index, string after)
+    {
+        var batch = Batches.File(1, Batches.Stream(0));
+        var marks = before is null ? null : new DoozerEntry("/marks", Encoding.ASCII.GetBytes(before), new(5));
+        var item = new QueuedEvent(batch.Path, batch.Revision, index);
+
+        var change = AppliedMarks.Decide(item, batch.Revision, "/marks", marks, ValueCodec.Create())!;
+
+        Assert.Equal(after, Encoding.ASCII.GetString(change.Write.Value.Span));
+        Assert.Contains(new DoozerCompare("/marks", CompareKind.At, new(before is null ? 0 : 5)), change.Conditions);
     }
 
     // Marks are stored data: another path would apply the backlog of an upgrade again.
