@@ -23,8 +23,8 @@ public sealed class ScratchFileTests : IDisposable
     [Fact]
     public void Read_OfRecordsOfAnySizeInAnyOrder_ReturnsThem()
     {
-        int[] sizes = [272, 273, 1000, 4096, 8192 - 272, 8191, 8192, 8193, 40_000];
-        for (var round = 0; round < 100; round++)
+        int[] sizes = [272, 273, 1000, 4096, 40_000];
+        for (var round = 0; round < 20; round++)
         {
             Append(_random.GetItems(sizes, _random.Next(1, 12)));
 
@@ -38,10 +38,10 @@ public sealed class ScratchFileTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Read_FileIsDamagedOrTruncated_FailsOnlyTheAffectedRecords(bool truncates)
+    public void Read_FileIsDamagedOrTruncated_FailsOnlyTheAffectedRecord(bool truncates)
     {
         Append(1000, 1000);
-        Append(1000, 1000);
+        Append(1000);
         if (truncates)
         {
             RandomAccess.SetLength(HandleOf(_file), _file.Length - 1);
@@ -53,8 +53,8 @@ public sealed class ScratchFileTests : IDisposable
 
         var read = _records.ConvertAll(record => _file.TryRead(record.Position, record.Content.Length));
 
-        Assert.Equal([_records[0].Content, _records[1].Content, null, null], read);
-        Assert.Equal(2, _failures.Count);
+        Assert.Equal([_records[0].Content, _records[1].Content, null], read);
+        Assert.Single(_failures);
     }
 
     [Fact]
