@@ -29,11 +29,10 @@ internal sealed class ClientPorts(World world)
 
     public static string AddressOf(Node node) => $"{node.Id.Value.ToLowerInvariant()}:8046";
 
-    /// <inheritdoc cref="WireOpener"/>
+    /// <summary>Connects a client's process to a node.</summary>
     public async Task<WireConnection> OpenAsync(
-        DoozerUri uri, ServerAddress address, CancellationToken cancellationToken, TimeProvider? time, Action? onAccepted)
+        Machine client, ServerAddress address, Action? onAccepted, CancellationToken cancellationToken)
     {
-        var client = (Machine)time!;
         await Task.Delay(world.Latency(0.0004, 0.008), client, cancellationToken);
         var node = world.Nodes.Single(each => AddressOf(each) == $"{address}").Process;
         if (node.Machine.IsDead)

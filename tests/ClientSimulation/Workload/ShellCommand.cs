@@ -21,7 +21,7 @@ internal sealed class ShellCommand
             Random = world.Random,
             Time = machine,
             DelayAsync = (pause, cancellationToken) => Task.Delay(pause, machine, cancellationToken),
-            OpenConnectionAsync = ports.OpenAsync,
+            OpenConnectionAsync = (_, address, token, _, onAccepted) => ports.OpenAsync(machine, address, onAccepted, token),
         };
         var uri = $"doozer:?ca={string.Join("&ca=", world.Nodes.Select(ClientPorts.AddressOf))}";
         Exit = global::Doozer.Cli.Program.RunAsync(["-a", uri, .. line.Split(' ')], console, interrupt);

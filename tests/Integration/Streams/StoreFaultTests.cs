@@ -1,6 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Doozer.Operations.Streams;
-using static Orleans.Doozer.Streaming.Tests.StreamApplication;
 
 namespace Orleans.Doozer.Streaming.Tests;
 
