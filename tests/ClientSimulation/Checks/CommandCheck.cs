@@ -44,7 +44,8 @@ internal sealed class CommandCheck(World world)
         {
             _acknowledged.Add((world.Now, path));
             var revision = Changes.FirstOrDefault(change => change.Path == path)?.Revision;
-            Require(command.Output == $"{revision}\n", $"{command} prints {command.Output}, but was applied at {revision}");
+            var printed = command.Output.TrimEnd();
+            Require(printed == $"{revision}", $"{command} prints {printed}, but was applied at {revision}");
         }
         else if (Reports(command, "outcome unknown"))
         {

@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Gateway.Connections;
 using Orleans.Doozer.Gateway.Protocol;
 using Orleans.Doozer.Gateway.Tests.Support;
@@ -20,6 +21,7 @@ public sealed class RequestRunnerTests
         await using var services = new ServiceCollection().AddMetrics().BuildServiceProvider();
         var (begun, begunInline) = (0, 0);
         using var isInline = new ThreadLocal<bool>();
+        var time = new FakeTimeProvider();
         var store = new SingleNodeStore
         {
             OnRead = (_, _) =>
@@ -27,8 +29,8 @@ public sealed class RequestRunnerTests
                 begun++;
                 begunInline += isInline.Value ? 1 : 0;
 
-                // This stands for a request that occupies the thread for at least a millisecond.
-                Thread.Sleep(1);
+                // This stands for a request that occupies the thread for a millisecond.
+                time.Advance(TimeSpan.FromMilliseconds(1));
                 return Task.CompletedTask;
             },
         };
@@ -37,7 +39,7 @@ public sealed class RequestRunnerTests
         await input.Writer.CompleteAsync();
         var context = new DefaultConnectionContext("test", new DuplexPipe(input.Reader, new Pipe().Writer), new DuplexPipe(input.Reader, input.Writer));
         var connection = new GatewayConnection(
-            context, store, new(), new(services.GetRequiredService<IMeterFactory>()), Guards(), NullLogger.Instance, new SteppedTime());
+            context, store, new(), new(services.GetRequiredService<IMeterFactory>()), Guards(), NullLogger.Instance, time);
         isInline.Value = true;
         var running = connection.RunAsync();
         isInline.Value = false;
