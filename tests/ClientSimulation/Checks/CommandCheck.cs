@@ -45,7 +45,7 @@ internal sealed class CommandCheck(World world)
             _acknowledged.Add((world.Now, path));
             var revision = Changes.FirstOrDefault(change => change.Path == path)?.Revision;
             var printed = command.Output.TrimEnd();
-            Require(printed == $"{revision}", $"{command} prints {printed}, but was applied at {revision}");
+            Require(command.Output == $"{revision}\n", $"{command} prints {printed}, but was applied at {revision}");
         }
         else if (Reports(command, "outcome unknown"))
         {

@@ -4,7 +4,7 @@ using Orleans.Doozer.TestingHost;
 
 namespace Orleans.Doozer.Integration.Tests;
 
-/// <summary>The storage quota of an access token, enforced by several nodes at once.</summary>
+/// <summary>The storage quota of an access token.</summary>
 public sealed class TokenQuotaTests
 {
     private const long MiB = 1 << 20;

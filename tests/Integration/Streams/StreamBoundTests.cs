@@ -135,6 +135,7 @@ public sealed class StreamBoundTests
         await using var store = await CountedStore.StartAsync(maxStoreBytes: 1_000_000);
         await store.Client.SetAsync("/state", new byte[740_000], Revision.Clobber);
         await AppendAsync();
+        Assert.False((await store.Store.Inspect("default").GetStatusAsync(store.Store.Self, default)).HasTokens);
 
         await store.Client.CreateAsync(AccessEntry.PathOf("shop"), "key unused\n");
 
