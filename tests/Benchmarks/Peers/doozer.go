@@ -112,7 +112,9 @@ func (c *doozerClient) receive(input io.Reader) {
 	}
 }
 
+// parseResponse relies on the revision that each write returns. A read of a missing file returns no error, but revision 0.
 func parseResponse(response []byte) (tag uint64, failure error) {
+	var revision uint64
 	for len(response) > 0 {
 		field, _, length := protowire.ConsumeField(response)
 		check(protowire.ParseError(length))
@@ -120,10 +122,15 @@ func parseResponse(response []byte) (tag uint64, failure error) {
 		switch field {
 		case fieldTag:
 			tag = number
+		case fieldRev:
+			revision = number
 		case fieldErr:
 			failure = fmt.Errorf("error %d", number)
 		}
 		response = response[length:]
+	}
+	if failure == nil && revision == 0 {
+		return tag, errMissing
 	}
 	return tag, failure
 }

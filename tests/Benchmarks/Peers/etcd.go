@@ -36,7 +36,10 @@ func (c etcdClient) put(ctx context.Context, key, value string) error {
 }
 
 func (c etcdClient) get(key string) error {
-	_, err := c.Get(context.Background(), key)
+	response, err := c.Get(context.Background(), key)
+	if err == nil && len(response.Kvs) == 0 {
+		return errMissing
+	}
 	return err
 }
 

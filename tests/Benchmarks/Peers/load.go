@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand"
 	"strings"
@@ -9,6 +10,9 @@ import (
 	"sync/atomic"
 	"time"
 )
+
+// A read of a missing key is cheaper than a real one, so it must not count as a success.
+var errMissing = errors.New("the key does not exist; run 'fill' first")
 
 // An operation is one request of the numbered client.
 type operation func(client int, key string) error
