@@ -115,7 +115,7 @@ internal sealed record Credentials(
     {
         using (certificate)
         {
-            return SslStreamCertificateContext.Create(TlsKeys.Import(certificate), null, offline: true);
+            return SslStreamCertificateContext.Create(TlsKeys.Prepare(certificate), null, offline: true);
         }
     }
 
@@ -127,7 +127,7 @@ internal sealed record Credentials(
         ReadOwn(string own, string key)
     {
         using var read = Combine(own, key);
-        var certificate = TlsKeys.Import(read);
+        var certificate = TlsKeys.Prepare(read);
         var intermediates = new X509Certificate2Collection();
         intermediates.ImportFromPem(own);
         var context = SslStreamCertificateContext.Create(certificate, intermediates, offline: true);

@@ -12,23 +12,22 @@ internal static class TlsKeys
     // Disposing or finalizing a certificate deletes its key file, but finalizers do not run at exit.
     private static readonly ConditionalWeakTable<X509Certificate2, object?> Imported = [];
 
-    static TlsKeys()
+    static TlsKeys() => AppDomain.CurrentDomain.ProcessExit += static (_, _) =>
     {
-        if (!OperatingSystem.IsLinux())
+        foreach (var (certificate, _) in Imported)
         {
-            AppDomain.CurrentDomain.ProcessExit += static (_, _) =>
-            {
-                foreach (var (certificate, _) in Imported)
-                {
-                    certificate.Dispose();
-                }
-            };
+            certificate.Dispose();
         }
-    }
+    };
 
     /// <summary>Returns a copy of a certificate whose key TLS can use.</summary>
     /// <exception cref="CryptographicException">No key store accepts the key.</exception>
-    public static X509Certificate2 Import(X509Certificate2 certificate)
+    /// <remarks>OpenSSL accepts a key in memory. That avoids the slow key derivations of PKCS #12 in each command.</remarks>
+    public static X509Certificate2 Prepare(X509Certificate2 certificate) =>
+        OperatingSystem.IsLinux() ? new(certificate) : Import(certificate);
+
+    /// <summary>Returns a copy of a certificate whose key is in the system's key store.</summary>
+    internal static X509Certificate2 Import(X509Certificate2 certificate)
     {
         var imported = Load(certificate.Export(X509ContentType.Pfx));
         Imported.Add(imported, null);
