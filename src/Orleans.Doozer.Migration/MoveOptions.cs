@@ -21,7 +21,8 @@ public sealed class MoveOptions
     /// <summary>Gets the states that no grain class declares, such as those from <c>IPersistentStateFactory</c>.</summary>
     public ICollection<StateDeclaration> ExtraStates { get; } = [];
 
-    /// <summary>Gets known grain IDs. An ambiguous record that exactly one of them fits belongs to that grain.</summary>
+    /// <summary>Gets known grain IDs. Name a grain here if an earlier release of Doozer stored only the start of its long ID.
+    /// An ambiguous record that exactly one of them fits belongs to that grain.</summary>
     public ICollection<GrainId> ExtraGrains { get; } = [];
 
     /// <summary>Gets the lists for storages with another provider or with custom keys, by the storage's name.</summary>
