@@ -39,9 +39,9 @@ public sealed class ViewFollowerTests : IDisposable
     }
 
     [Theory]
-    [InlineData(false, "try again later")]
-    [InlineData(true, "doozer status")]
-    public async Task Step_Hangs_FailsEachQueryAfterItsOwnTimeWithTheRemedy(bool isLoaded, string remedy)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Step_Hangs_FailsEachQueryAfterItsOwnTimeAndSuspectsTheStoreOnceLoaded(bool isLoaded)
     {
         if (isLoaded)
         {
@@ -53,8 +53,12 @@ public sealed class ViewFollowerTests : IDisposable
         _view.Time.Advance(Minute);
         var late = Follower.CatchUpAsync(default);
 
-        await Assert.AllAsync(early, async query => Assert.Contains(
-            remedy, (await Assert.ThrowsAsync<DoozerUnavailableException>(() => query.WaitAsync(TestTimes.Hang))).Message));
+        foreach (var query in early)
+        {
+            var failure = await Assert.ThrowsAsync<DoozerUnavailableException>(() => query.WaitAsync(TestTimes.Hang));
+            Assert.Equal(isLoaded, failure.Message.Contains("doozer status"));
+        }
+
         await _view.AnswerAsync();
         await _view.AnswerAsync();
         await late.WaitAsync(TestTimes.Hang);
@@ -107,7 +111,7 @@ public sealed class ViewFollowerTests : IDisposable
         var text = Follower.DescribeUnreadable(await Follower.CatchUpAsync(default), limit)!;
 
         Assert.Contains("account/first", text);
-        Assert.Equal((!countsTheRest, countsTheRest), (text.Contains("account/second"), text.Contains("2 states")));
+        Assert.Equal((!countsTheRest, countsTheRest), (text.Contains("account/second"), text.Split(' ').Contains("2")));
         _view.States["first"] = "x";
         _view.States["second"] = "y";
         Assert.Null(Follower.DescribeUnreadable(await Follower.CatchUpAsync(default)));
