@@ -11,9 +11,8 @@ export Lint=true
 export UseSharedCompilation=true
 
 # The compiler, its analyzers and MSBuild run too briefly to gain from profile-guided optimization, which nearly doubles the time
-# of the build. The threshold for optimizing a method is 256 calls, in hexadecimal. Protecting the compiled code from writes costs
-# system calls for each method.
-export DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=100 DOTNET_EnableWriteXorExecute=0
+# of the build. The threshold for optimizing a method is 256 calls, in hexadecimal.
+export DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=100
 work=$(mktemp -d)
 trap 'rm -rf "$work"; dotnet build-server shutdown --vbcscompiler >/dev/null' EXIT
 touch "$work/tests.log" "$work/failures"
