@@ -19,6 +19,7 @@ import (
 const (
 	verbGet, verbSet                                               = 1, 2
 	fieldTag, fieldVerb, fieldPath, fieldValue, fieldRev, fieldErr = 1, 2, 4, 5, 9, 100
+	fieldResponseRev                                               = 3
 	anyRevision                                                    = ^uint64(0)
 )
 
@@ -122,7 +123,7 @@ func parseResponse(response []byte) (tag uint64, failure error) {
 		switch field {
 		case fieldTag:
 			tag = number
-		case fieldRev:
+		case fieldResponseRev:
 			revision = number
 		case fieldErr:
 			failure = fmt.Errorf("error %d", number)
