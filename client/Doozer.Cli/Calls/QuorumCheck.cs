@@ -22,7 +22,7 @@ internal sealed class QuorumCheck(RawCaller caller, TimeSpan outageTimeout, Time
     /// <summary>Creates the error of a wait that has failed for lack of a quorum.</summary>
     internal static CommandException CreateError(string failure = "cannot tell whether the store has changed") => new(
         $"{failure}, because no node that was tried reaches a quorum; "
-        + "check 'doozer status', and add the other nodes to the URI with ca=");
+        + "run 'doozer status', and check that the URI lists all nodes with ca=");
 
     /// <summary>Marks the end of an outage.</summary>
     internal void Reset() => _outage = null;
