@@ -12,13 +12,19 @@ internal static class TlsKeys
     // Disposing or finalizing a certificate deletes its key file, but finalizers do not run at exit.
     private static readonly ConditionalWeakTable<X509Certificate2, object?> Imported = [];
 
-    static TlsKeys() => AppDomain.CurrentDomain.ProcessExit += static (_, _) =>
+    static TlsKeys()
     {
-        foreach (var (certificate, _) in Imported)
+        if (!OperatingSystem.IsLinux())
         {
-            certificate.Dispose();
+            AppDomain.CurrentDomain.ProcessExit += static (_, _) =>
+            {
+                foreach (var (certificate, _) in Imported)
+                {
+                    certificate.Dispose();
+                }
+            };
         }
-    };
+    }
 
     /// <summary>Returns a copy of a certificate whose key TLS can use.</summary>
     /// <exception cref="CryptographicException">No key store accepts the key.</exception>
