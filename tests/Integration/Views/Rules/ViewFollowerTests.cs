@@ -57,6 +57,9 @@ public sealed class ViewFollowerTests : IDisposable
         {
             var failure = await Assert.ThrowsAsync<DoozerUnavailableException>(() => query.WaitAsync(TestTimes.Hang));
             Assert.Equal(isLoaded, failure.Message.Contains("doozer status"));
+
+            // A view that is still loading reports its number of rows instead.
+            Assert.Equal(!isLoaded, failure.Message.Split(' ').Contains("0"));
         }
 
         await _view.AnswerAsync();
