@@ -36,7 +36,6 @@ internal sealed class ViewerHost : IAsyncDisposable
     internal const string CsrfHeader = "X-Doozer-Csrf";
     private static readonly string[] CollectorVariables = ["OTEL_EXPORTER_OTLP_ENDPOINT", "OTEL_EXPORTER_OTLP_METRICS_ENDPOINT"];
     internal const int MaxConnections = 1000;
-    internal const int MaxBodyBytes = 2 << 20;
     private readonly WebApplication _app;
 
     private ViewerHost(WebApplication app, Uri address)
@@ -112,7 +111,10 @@ internal sealed class ViewerHost : IAsyncDisposable
         {
             kestrel.AddServerHeader = false;
             kestrel.Limits.MaxConcurrentUpgradedConnections = options.MaxSockets;
-            kestrel.Limits.MaxRequestBodySize = MaxBodyBytes;
+
+            // TransferLimiter limits the body. Kestrel's limit resets the connection, so a client that is still sending would
+            // not receive the error. Without it, Kestrel discards the rest of a refused body for up to five seconds.
+            kestrel.Limits.MaxRequestBodySize = null;
             kestrel.Listen(options.Address, listen =>
             {
                 listen.Protocols = HttpProtocols.Http1;
@@ -150,6 +152,9 @@ internal sealed class ViewerHost : IAsyncDisposable
         {
             antiforgery.HeaderName = CsrfHeader;
             antiforgery.SuppressXFrameOptionsHeader = true;
+
+            // The check precedes TransferLimiter, so it must not read the body.
+            antiforgery.SuppressReadingTokenFromFormBody = true;
             SessionHandler.ConfigureCookie(antiforgery.Cookie, options, "csrf");
         });
         var telemetry = services.AddOpenTelemetry()

@@ -63,8 +63,7 @@ internal sealed partial class ErrorWriter(RequestDelegate next, ILogger<ErrorWri
             case DoozerException refusal:
                 return ViewerException.From(refusal.Code, refusal.Message);
             case BadHttpRequestException bad:
-                var code = bad.StatusCode == StatusCodes.Status413PayloadTooLarge ? "limit" : "badRequest";
-                return new(bad.StatusCode, code, bad.Message);
+                return new(bad.StatusCode, "badRequest", bad.Message);
             case OperationCanceledException:
                 return ViewerException.Unavailable("the request to the store timed out");
             default:

@@ -15,9 +15,13 @@ internal sealed record ResponseMemory(long Bytes)
     public static ResponseMemory ReservedByRoute { get; } = new(0);
 }
 
-/// <summary>Middleware that makes large requests and responses wait for the <see cref="TransferBudget"/>.</summary>
+/// <summary>
+/// Middleware that limits a request's body, and makes large requests and responses wait for the <see cref="TransferBudget"/>.
+/// </summary>
 internal sealed class TransferLimiter(RequestDelegate next)
 {
+    public const int MaxBodyBytes = 2 << 20;
+
     // A body is held as it was received, as JSON text, and as the decoded value.
     private const int BodyCopies = 3;
 
@@ -75,6 +79,7 @@ internal sealed class TransferLimiter(RequestDelegate next)
     /// <summary>Buffers the body. The length of a chunked one is unknown, so the start is read without a reservation.</summary>
     private static async Task ReceiveAsync(HttpContext context)
     {
+        RequireWithinLimit(context.Request.ContentLength ?? 0);
         var reader = context.Request.BodyReader;
         var client = CreateClient(context, Budget.Requests);
         var body = new ReceivedBody();
@@ -83,17 +88,25 @@ internal sealed class TransferLimiter(RequestDelegate next)
         for (var isComplete = false; !isComplete;)
         {
             var result = await reader.ReadAsync(context.RequestAborted);
-            foreach (var segment in result.Buffer)
+            try
             {
-                body.Write(segment.Span);
+                RequireWithinLimit(body.Length + result.Buffer.Length);
+                foreach (var segment in result.Buffer)
+                {
+                    body.Write(segment.Span);
+                }
+            }
+            finally
+            {
+                // Kestrel cannot discard the rest of a refused body while a read is unfinished.
+                reader.AdvanceTo(result.Buffer.End);
             }
 
-            reader.AdvanceTo(result.Buffer.End);
             isComplete = result.IsCompleted;
             client.ReportProgress();
             if (!isReserved && body.Length > TransferBudget.SmallBytes)
             {
-                var length = isComplete ? body.Length : context.Request.ContentLength ?? ViewerHost.MaxBodyBytes;
+                var length = isComplete ? body.Length : context.Request.ContentLength ?? MaxBodyBytes;
                 context.Response.RegisterForDispose(await client.ReserveAsync(BodyCopies * length, context.RequestAborted));
                 isReserved = true;
             }
@@ -107,6 +120,17 @@ internal sealed class TransferLimiter(RequestDelegate next)
             client.EndWrite();
             return Task.CompletedTask;
         });
+    }
+
+    private static void RequireWithinLimit(long bytes)
+    {
+        if (bytes > MaxBodyBytes)
+        {
+            throw new ViewerException(
+                StatusCodes.Status413PayloadTooLarge,
+                "limit",
+                $"nothing was changed: the request's body exceeds {MaxBodyBytes >> 20} MiB; send fewer or smaller values");
+        }
     }
 
     /// <summary>Frees its buffer when it is disposed, because an idle connection keeps its last request's features.</summary>

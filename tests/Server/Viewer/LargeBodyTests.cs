@@ -9,6 +9,70 @@ namespace Orleans.Doozer.Viewer.Tests;
 
 public sealed class LargeBodyTests : TenantSiteTest
 {
+    private const string Json = "application/json";
+
+    // This exceeds the sockets' buffers, so the client is still sending when the server responds.
+    private const int HugeBytes = 8 << 20;
+
+    [Theory]
+    [InlineData("PUT", "/api/file?path=/own/large", Site.WriteSecret, HttpStatusCode.RequestEntityTooLarge, "limit")]
+    [InlineData("PUT", "/api/raw?path=/own/large&revision=0", Site.WriteSecret, HttpStatusCode.RequestEntityTooLarge, "limit")]
+    [InlineData("POST", "/api/transaction", Site.WriteSecret, HttpStatusCode.RequestEntityTooLarge, "limit")]
+    [InlineData("PUT", "/api/file?path=/own/large", Site.ReadSecret, HttpStatusCode.Forbidden, "readOnly")]
+    [InlineData("PUT", "/api/file?path=/own/large", "wrong", HttpStatusCode.Unauthorized, "signIn")]
+    public async Task Request_RefusedWhileItsBodyIsStillSent_ReceivesTheError(
+        string method, string address, string secret, HttpStatusCode status, string code)
+    {
+        foreach (var isChunked in new[] { false, true })
+        {
+            using var response = await SendAsync(new(method), address, secret, HugeBytes, isChunked);
+
+            await AccessTests.RequireRefusalAsync(response, status, code);
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Put_AroundTheLimit_RejectsOnlyTheLongerBody(bool isChunked)
+    {
+        const string Address = "/api/file?path=/own/large";
+
+        using var longer = await SendAsync(HttpMethod.Put, Address, Site.WriteSecret, (2 << 20) + 1, isChunked);
+        using var exact = await SendAsync(HttpMethod.Put, Address, Site.WriteSecret, 2 << 20, isChunked);
+
+        await AccessTests.RequireRefusalAsync(longer, HttpStatusCode.RequestEntityTooLarge, "limit");
+        Assert.Equal(HttpStatusCode.OK, exact.StatusCode);
+    }
+
+    [Fact]
+    public async Task Put_DeclaresALengthAboveTheLimit_IsRejectedUnread()
+    {
+        var context = new DefaultHttpContext();
+        context.Request.Method = HttpMethods.Put;
+        context.Request.ContentLength = TransferLimiter.MaxBodyBytes + 1;
+        var limiter = new TransferLimiter(_ => Task.CompletedTask);
+
+        var refusal = await Assert.ThrowsAsync<ViewerException>(() => limiter.InvokeAsync(context));
+
+        Assert.Equal("limit", refusal.Code);
+    }
+
+    /// <summary>The CSRF check precedes the limit, so it would buffer a form of any size.</summary>
+    [Fact]
+    public async Task Post_HasItsCsrfTokenInAForm_IsRejectedUnread()
+    {
+        var csrf = (await Site.GetJsonAsync("/api/session")).GetProperty("csrf").GetString();
+        var cookies = new CookieContainer();
+        cookies.Add(Site.Cookies);
+        using var client = new HttpClient(new SocketsHttpHandler { CookieContainer = cookies });
+        using var form = new FormUrlEncodedContent([new("__RequestVerificationToken", csrf)]);
+
+        using var response = await client.PostAsync(new Uri(Site.Address, "/api/session"), form);
+
+        await AccessTests.RequireRefusalAsync(response, HttpStatusCode.Forbidden, "csrf");
+    }
+
     [Fact]
     public async Task Put_OfABufferedJsonBody_LogsNoServerError()
     {
@@ -39,5 +103,16 @@ public sealed class LargeBodyTests : TenantSiteTest
         await response.CompleteAsync();
 
         Assert.Empty(buffered.GetBuffer());
+    }
+
+    /// <summary>Sends a valid write, padded with spaces to the given length.</summary>
+    private async Task<HttpResponseMessage> SendAsync(HttpMethod method, string address, string secret, int bytes, bool isChunked)
+    {
+        using var client = new HttpClient { BaseAddress = Site.Address };
+        using var request = new HttpRequestMessage(method, address);
+        request.Content = new StringContent("""{"revision":0,"encoding":"text","value":""}""".PadRight(bytes), null, Json);
+        request.Headers.Authorization = new("Bearer", secret);
+        request.Headers.TransferEncodingChunked = isChunked;
+        return await client.SendAsync(request);
     }
 }
