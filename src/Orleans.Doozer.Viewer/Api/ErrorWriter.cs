@@ -38,6 +38,12 @@ internal sealed partial class ErrorWriter(RequestDelegate next, ILogger<ErrorWri
             response.Headers.WWWAuthenticate = "Bearer";
         }
 
+        if (context.Request.Headers.Expect.Count > 0)
+        {
+            // The client may withhold its body, and Kestrel would then discard the next request in its place.
+            response.Headers.Connection = "close";
+        }
+
         var error = new ErrorInfo(problem.Code, problem.Message, problem.Oldest, problem.Revision);
         await response.WriteAsJsonAsync(
             new(error, current, directory), ViewerJson.Shapes.ErrorReply, cancellationToken: context.RequestAborted);

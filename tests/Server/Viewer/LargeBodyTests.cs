@@ -45,6 +45,22 @@ public sealed class LargeBodyTests : TenantSiteTest
         Assert.Equal(HttpStatusCode.OK, exact.StatusCode);
     }
 
+    [Theory]
+    [InlineData(Site.WriteSecret, HttpStatusCode.RequestEntityTooLarge)]
+    [InlineData("wrong", HttpStatusCode.Unauthorized)]
+    public async Task Put_RefusedInsteadOfTheExpectedContinue_ClosesTheConnection(string secret, HttpStatusCode status)
+    {
+        using var client = new HttpClient(new SocketsHttpHandler { Expect100ContinueTimeout = TestTimes.Hang });
+        client.DefaultRequestHeaders.ExpectContinue = true;
+        client.DefaultRequestHeaders.Authorization = new("Bearer", secret);
+        using var body = new ByteArrayContent(new byte[HugeBytes]);
+
+        using var response = await client.PutAsync(new Uri(Site.Address, "/api/raw?path=/own/large&revision=0"), body);
+
+        Assert.Equal(status, response.StatusCode);
+        Assert.True(response.Headers.ConnectionClose);
+    }
+
     [Fact]
     public async Task Put_DeclaresALengthAboveTheLimit_IsRejectedUnread()
     {
