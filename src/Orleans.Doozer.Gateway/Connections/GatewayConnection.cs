@@ -91,9 +91,14 @@ internal sealed class GatewayConnection
             _session.Abort();
         }
 
-        if (rejected || _isClosing)
+        // A linger waits for the network, which does not follow the node's clock.
+        if (rejected)
         {
-            await Linger.DiscardAsync(_context.Transport.Input);
+            await Linger.AfterRejectionAsync(_context, TimeProvider.System);
+        }
+        else if (_isClosing)
+        {
+            await Linger.UntilIdleAsync(_context, TimeProvider.System);
         }
     }
 

@@ -1,4 +1,6 @@
 using System.IO.Pipelines;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 
 namespace Orleans.Doozer.Gateway.Connections;
 
@@ -8,20 +10,32 @@ namespace Orleans.Doozer.Gateway.Connections;
 /// </summary>
 internal static class Linger
 {
+    public static readonly TimeSpan MaxDuration = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan MaxDuration = TimeSpan.FromSeconds(2);
 
-    /// <summary>Discards input until the client closes, the connection is idle, or the time limit expires.</summary>
-    public static async Task DiscardAsync(PipeReader input)
+    /// <summary>Discards the input of a rejected client, also across a pause, because it may be sending a large frame.</summary>
+    public static Task AfterRejectionAsync(ConnectionContext connection, TimeProvider clock)
     {
-        using var deadline = new CancellationTokenSource(MaxDuration);
+        var stopping = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? default;
+        return DiscardAsync(connection.Transport.Input, MaxDuration, clock, stopping);
+    }
+
+    /// <summary>Discards input only until a pause, because the client waits for the close before it tries another node.</summary>
+    public static Task UntilIdleAsync(ConnectionContext connection, TimeProvider clock) =>
+        DiscardAsync(connection.Transport.Input, IdleTimeout, clock, CancellationToken.None);
+
+    /// <summary>Discards input until the client closes, a time limit expires, or the token is canceled.</summary>
+    private static async Task DiscardAsync(
+        PipeReader input, TimeSpan idleTimeout, TimeProvider clock, CancellationToken cancellationToken)
+    {
+        using var deadline = new CancellationTokenSource(MaxDuration, clock);
         try
         {
             while (true)
             {
-                using var idle = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token);
-                idle.CancelAfter(IdleTimeout);
-                var result = await input.ReadAsync(idle.Token);
+                using var idle = new CancellationTokenSource(idleTimeout, clock);
+                using var any = CancellationTokenSource.CreateLinkedTokenSource(idle.Token, deadline.Token, cancellationToken);
+                var result = await input.ReadAsync(any.Token);
                 input.AdvanceTo(result.Buffer.End);
                 if (result.IsCompleted)
                 {
@@ -31,7 +45,7 @@ internal static class Linger
         }
         catch (Exception problem) when (problem is IOException or OperationCanceledException)
         {
-            // The client is idle or has disconnected.
+            // The wait is over, or the client has disconnected.
         }
     }
 }

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.IO.Pipelines;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Connections;
+using Orleans.Doozer.Gateway.Connections;
 using Orleans.Doozer.Gateway.Protocol;
 using Orleans.Doozer.Security;
 
@@ -43,5 +44,6 @@ internal static class PlaintextDetector
         output.Advance(sizeof(int));
         refusal.WriteTo(output);
         await output.FlushAsync(timeout.Token);
+        await Linger.AfterRejectionAsync(connection, TimeProvider.System);
     }
 }
