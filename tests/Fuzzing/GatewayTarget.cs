@@ -92,8 +92,10 @@ internal sealed class GatewayTarget : ITarget
             connection.Features.Set<ITlsConnectionFeature>(new TlsConnectionFeature { ClientCertificate = _certificate });
         }
 
-        var serving = caller == Caller.Plain ? PlaintextDetector.RejectPlaintextAsync(connection, _ => Task.CompletedTask) : new GatewayConnection(
-            connection, store, caller is Caller.Stranger or Caller.Reader ? Closed : Open, _metrics, _guards, _logger, Time, others).RunAsync();
+        var options = caller is Caller.Stranger or Caller.Reader ? Closed : Open;
+        var serving = caller == Caller.Plain
+            ? PlaintextDetector.RejectPlaintextAsync(connection, _ => Task.CompletedTask, TimeProvider.System)
+            : new GatewayConnection(connection, store, options, _metrics, _guards, _logger, Time, others).RunAsync();
         var frames = caller == Caller.Reader ? [$"2:99 5:\"{ReadSecret}\"", .. input.Frames] : input.Frames;
         await SendAsync(there.Writer, frames, input.Damage([.. frames.SelectMany(Encode)]));
         await there.Writer.CompleteAsync();

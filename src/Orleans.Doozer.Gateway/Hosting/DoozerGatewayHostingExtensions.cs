@@ -63,7 +63,7 @@ internal static class DoozerGatewayHostingExtensions
         ArgumentNullException.ThrowIfNull(listen);
         ArgumentNullException.ThrowIfNull(identity);
         listen.Protocols = HttpProtocols.None;
-        listen.Use(next => connection => PlaintextDetector.RejectPlaintextAsync(connection, next));
+        listen.Use(next => connection => PlaintextDetector.RejectPlaintextAsync(connection, next, TimeProvider.System));
         var audit = listen.ApplicationServices.GetService<AuditTrail>();
         listen.UseHttps(new TlsHandshakeCallbackOptions
         {

@@ -13,12 +13,12 @@ internal static class PlaintextDetector
 {
     private static readonly TimeSpan FirstByteTimeout = TimeSpan.FromSeconds(10);
 
-    public static async Task RejectPlaintextAsync(ConnectionContext connection, ConnectionDelegate next)
+    public static async Task RejectPlaintextAsync(ConnectionContext connection, ConnectionDelegate next, TimeProvider clock)
     {
         var input = connection.Transport.Input;
 
         // ConnectionClosed is not used here: it also fires on a half-close, after which the client may still read.
-        using var timeout = new CancellationTokenSource(FirstByteTimeout);
+        using var timeout = new CancellationTokenSource(FirstByteTimeout, clock);
         ReadResult read;
         try
         {
@@ -44,6 +44,6 @@ internal static class PlaintextDetector
         output.Advance(sizeof(int));
         refusal.WriteTo(output);
         await output.FlushAsync(timeout.Token);
-        await Linger.AfterRejectionAsync(connection, TimeProvider.System);
+        await Linger.AfterRejectionAsync(connection, clock);
     }
 }

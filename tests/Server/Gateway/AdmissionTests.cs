@@ -16,17 +16,6 @@ public sealed class AdmissionTests
     private readonly ClusterIdentity _cluster = ClusterIdentity.FromSecret(Secret);
 
     [Fact]
-    public async Task PlaintextClient_IsStillSendingItsFirstFrame_ReceivesTheError()
-    {
-        await using var host = await StartAsync(_cluster);
-        await using var client = await RawClient.ConnectAsync(host.Address, socket => socket.SendBufferSize = 16 << 10);
-
-        await client.SendAsync(Set("/a", new string('x', 4 << 20)));
-
-        Assert.Equal(Handshake.Wanted, (await client.ReceiveAsync()).ErrDetail);
-    }
-
-    [Fact]
     public async Task Token_NoMajority_IsValidatedLocallyForLocalReads()
     {
         await using var host = await StartAsync(_cluster);

@@ -1,8 +1,11 @@
 using System.IO.Pipelines;
+using System.Text;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Gateway.Connections;
+using Orleans.Doozer.Gateway.Hosting;
+using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Gateway.Tests;
 
@@ -10,10 +13,11 @@ public sealed class LingerTests : IDuplexPipe
 {
     private readonly FakeTimeProvider _clock = new();
     private readonly Pipe _pipe = new();
+    private readonly Pipe _responses = new();
 
     PipeReader IDuplexPipe.Input => _pipe.Reader;
 
-    PipeWriter IDuplexPipe.Output => throw new NotSupportedException("a linger sends nothing");
+    PipeWriter IDuplexPipe.Output => _responses.Writer;
 
     [Fact]
     public async Task AfterRejection_ClientPausesAndResumes_DiscardsUntilTheLimit()
@@ -42,6 +46,20 @@ public sealed class LingerTests : IDuplexPipe
         await stop.CancelAsync();
 
         await linger.WaitAsync(TestTimes.Hang);
+    }
+
+    [Fact]
+    public async Task PlaintextClient_IsStillSendingItsFirstFrame_FinishesAndReceivesTheError()
+    {
+        await using var connection = new DefaultConnectionContext { Transport = this };
+        var serving = PlaintextDetector.RejectPlaintextAsync(connection, _ => Task.CompletedTask, _clock);
+
+        await _pipe.Writer.WriteAsync(new byte[1 << 20]).AsTask().WaitAsync(TestTimes.Hang);
+        await _pipe.Writer.CompleteAsync();
+        await serving.WaitAsync(TestTimes.Hang);
+
+        Assert.True(_responses.Reader.TryRead(out var response));
+        Assert.Contains(Handshake.Wanted, Encoding.UTF8.GetString(response.Buffer), StringComparison.Ordinal);
     }
 
     [Fact]
