@@ -3,9 +3,10 @@ using Microsoft.AspNetCore.DataProtection.KeyManagement;
 namespace Orleans.Doozer;
 
 /// <summary>Wraps the application's key manager, so that the cached key ring can also be expired from outside.</summary>
-internal sealed class ExpiringKeyManager(IKeyManager inner) : IKeyManager, IDisposable
+internal sealed class ExpiringKeyManager(IKeyManager inner, KeyFiles files) : IKeyManager, IDisposable
 {
     private readonly Lock _lock = new();
+    private readonly KeyCreator _creator = new(inner, files);
     private CancellationTokenSource? _expiration;
 
     /// <summary>Gets whether no load of the key ring has started since <see cref="Expire"/>.</summary>
@@ -37,7 +38,7 @@ internal sealed class ExpiringKeyManager(IKeyManager inner) : IKeyManager, IDisp
     }
 
     public IKey CreateNewKey(DateTimeOffset activationDate, DateTimeOffset expirationDate) =>
-        inner.CreateNewKey(activationDate, expirationDate);
+        _creator.Supply(activationDate, expirationDate);
 
     public IReadOnlyCollection<IKey> GetAllKeys() => inner.GetAllKeys();
 

@@ -30,7 +30,23 @@ internal sealed class KeyFiles(
     public Task WaitForOrleansAsync(CancellationToken cancellationToken) =>
         orleans?.Started.WaitAsync(cancellationToken) ?? Task.CompletedTask;
 
-    public IReadOnlyCollection<XElement> GetAllElements()
+    public IReadOnlyCollection<XElement> GetAllElements() => Read().ConvertAll(file => file.Xml);
+
+    /// <summary>Returns the latest revocation of all keys. Without one, the date is the earliest possible.</summary>
+    public (string Path, DateTimeOffset Date) ReadLatestRevocation() => Read()
+        .Where(file => file.Xml.Name == "revocation" && file.Xml.Element("key")?.Attribute("id")?.Value == "*")
+        .Select(file => (file.Path, Date: (DateTimeOffset)file.Xml.Element("revocationDate")!))
+        .DefaultIfEmpty((Path: "", Date: DateTimeOffset.MinValue))
+        .MaxBy(revocation => revocation.Date);
+
+    public void StoreElement(XElement element, string friendlyName)
+    {
+        var path = DoozerPath.Combine(directory, DoozerPath.Escape(friendlyName));
+        var value = encryption.Encode(path, element);
+        Task.Run(() => doozer.SetAsync(path, value, Revision.Clobber)).GetAwaiter().GetResult();
+    }
+
+    private List<(string Path, XElement Xml)> Read()
     {
         if (_outage is not { } outage)
         {
@@ -53,14 +69,7 @@ internal sealed class KeyFiles(
         throw new DoozerUnavailableException($"Cannot read the Data Protection keys in {directory}: {outage.Reason}");
     }
 
-    public void StoreElement(XElement element, string friendlyName)
-    {
-        var path = DoozerPath.Combine(directory, DoozerPath.Escape(friendlyName));
-        var value = encryption.Encode(path, element);
-        Task.Run(() => doozer.SetAsync(path, value, Revision.Clobber)).GetAwaiter().GetResult();
-    }
-
-    private async Task<IReadOnlyCollection<XElement>> ReadAsync()
+    private async Task<List<(string Path, XElement Xml)>> ReadAsync()
     {
         var files = new List<DoozerEntry>();
         try
@@ -90,7 +99,7 @@ internal sealed class KeyFiles(
         }
 
         _outage = null;
-        return encryption.Decode(files).ConvertAll(file => Parse(file.Path, file.Xml));
+        return encryption.Decode(files).ConvertAll(file => (file.Path, Parse(file.Path, file.Xml)));
     }
 
     private static XElement Parse(string path, ReadOnlyMemory<byte> xml)
