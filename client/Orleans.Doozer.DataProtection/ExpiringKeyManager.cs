@@ -3,10 +3,9 @@ using Microsoft.AspNetCore.DataProtection.KeyManagement;
 namespace Orleans.Doozer;
 
 /// <summary>Wraps the application's key manager, so that the cached key ring can also be expired from outside.</summary>
-internal sealed class ExpiringKeyManager(IKeyManager inner, KeyFiles files) : IKeyManager, IDisposable
+internal sealed class ExpiringKeyManager(IKeyManager inner, KeyCreator creator) : IKeyManager, IDisposable
 {
     private readonly Lock _lock = new();
-    private readonly KeyCreator _creator = new(inner, files);
     private CancellationTokenSource? _expiration;
 
     /// <summary>Gets whether no load of the key ring has started since <see cref="Expire"/>.</summary>
@@ -38,7 +37,7 @@ internal sealed class ExpiringKeyManager(IKeyManager inner, KeyFiles files) : IK
     }
 
     public IKey CreateNewKey(DateTimeOffset activationDate, DateTimeOffset expirationDate) =>
-        _creator.Supply(activationDate, expirationDate);
+        creator.Supply(activationDate, expirationDate);
 
     public IReadOnlyCollection<IKey> GetAllKeys() => inner.GetAllKeys();
 

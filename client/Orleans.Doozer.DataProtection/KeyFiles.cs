@@ -33,10 +33,10 @@ internal sealed class KeyFiles(
     public IReadOnlyCollection<XElement> GetAllElements() => Read().ConvertAll(file => file.Xml);
 
     /// <summary>Returns the latest revocation of all keys. Without one, the date is the earliest possible.</summary>
-    public (string Path, DateTimeOffset Date) ReadLatestRevocation() => Read()
+    public (string? Path, DateTimeOffset Date) ReadLatestRevocation() => Read()
         .Where(file => file.Xml.Name == "revocation" && file.Xml.Element("key")?.Attribute("id")?.Value == "*")
         .Select(file => (file.Path, Date: (DateTimeOffset)file.Xml.Element("revocationDate")!))
-        .DefaultIfEmpty((Path: "", Date: DateTimeOffset.MinValue))
+        .DefaultIfEmpty()
         .MaxBy(revocation => revocation.Date);
 
     public void StoreElement(XElement element, string friendlyName)

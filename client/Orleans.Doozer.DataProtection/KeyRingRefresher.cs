@@ -7,13 +7,16 @@ namespace Orleans.Doozer;
 /// <summary>Reloads the key ring when a key file changes. ASP.NET Core alone reloads it once a day, so an instance would reject
 /// data protected with a key that another instance just created, and would keep accepting a revoked key.</summary>
 internal sealed partial class KeyRingRefresher(
-    KeyFiles files, IDoozer doozer, ExpiringKeyManager keys, IKeyRingProvider ring, TimeProvider time,
+    KeyFiles files, IDoozer doozer, ExpiringKeyManager keys, KeyCreator creator, IKeyRingProvider ring, TimeProvider time,
     ILogger<KeyRingRefresher> logger) : BackgroundService
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ReloadCheck = TimeSpan.FromMilliseconds(50);
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        Task.WhenAll(WatchAsync(stoppingToken), RetryCreationAsync(stoppingToken));
+
+    private async Task WatchAsync(CancellationToken stoppingToken)
     {
         await files.WaitForOrleansAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         string? reported = null;
@@ -43,6 +46,18 @@ internal sealed partial class KeyRingRefresher(
         }
     }
 
+    private async Task RetryCreationAsync(CancellationToken stoppingToken)
+    {
+        await foreach (var failure in creator.Failures.ReadAllAsync(stoppingToken).ConfigureAwait(false))
+        {
+            LogNotCreated(failure.Reason);
+            await Task.Delay(failure.RetryAfter, time, stoppingToken).ConfigureAwait(false);
+
+            // ASP.NET Core logs a failed load and repeats it.
+            await ReloadAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
     // An expired ring is still returned once while its replacement loads, so the reload must start here and not in a request.
     // A call that finds an earlier reload pending does not start another one, hence the loop.
     private async Task ReloadAsync(CancellationToken stoppingToken)
@@ -65,4 +80,7 @@ internal sealed partial class KeyRingRefresher(
 
     [LoggerMessage(1, LogLevel.Warning, "Cannot watch the Data Protection keys in {Glob}; retrying. {Reason}")]
     private partial void LogNotWatching(string glob, string reason);
+
+    [LoggerMessage(2, LogLevel.Warning, "Cannot create a Data Protection key; retrying. {Reason}")]
+    private partial void LogNotCreated(string reason);
 }

@@ -47,12 +47,14 @@ public abstract class KeyTests(SharedCluster shared)
 
         // ASP.NET Core reloads for an unknown key just after startup, but never for a known one: only the watch reveals this.
         await shared.Cluster.UntilAsync(
-            () => IsRejected(writer, old) && IsRejected(reader, old), "an instance still accepts the revoked key");
+            () => IsRevoked(writer, old) && IsRevoked(reader, old), "an instance still accepts the revoked key");
         var fresh = writer.Protect("new");
-        await shared.Cluster.UntilAsync(() => !IsRejected(reader, fresh), "the other instance does not know the new key");
+        await shared.Cluster.UntilAsync(
+            () => Record.Exception(() => reader.Unprotect(fresh)) is null, "the other instance does not know the new key");
 
-        static bool IsRejected(IDataProtector protector, string data) =>
-            Record.Exception(() => protector.Unprotect(data)) is CryptographicException;
+        static bool IsRevoked(IDataProtector protector, string data) =>
+            Record.Exception(() => protector.Unprotect(data)) is CryptographicException error
+            && error.Message.Contains("has been revoked", StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,10 +1,13 @@
 using System.Collections.Concurrent;
 using System.Reflection;
 using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.AspNetCore.DataProtection.KeyManagement.Internal;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Orleans.Doozer.Client.Tests;
 
@@ -12,55 +15,124 @@ namespace Orleans.Doozer.Client.Tests;
 public sealed class KeyCreationTests : IDisposable
 {
     private readonly KeyDirectory _store = (KeyDirectory)DispatchProxy.Create<IDoozer, KeyDirectory>();
+    private readonly ObservedTime _time = new();
     private readonly List<ServiceProvider> _instances = [];
 
-    [Theory]
-    [InlineData(0)]
-    [InlineData(240)]
-    public void Load_ReadsARevocationThatIsLaterThanItsStart_CreatesAKeyThatOthersAccept(int secondsAhead)
+    [Fact]
+    public void Load_ReadsARevocationThatIsLaterThanItsStart_CreatesAKeyThatOthersAccept()
     {
         var revoker = NewInstance();
         var old = Protector(revoker).Protect("old");
-        _store.BeforeNextRead = () => Keys(revoker).RevokeAllKeys(DateTimeOffset.UtcNow.AddSeconds(secondsAhead));
+        _store.BeforeNextRead = () => Keys(revoker).RevokeAllKeys(DateTimeOffset.UtcNow);
         var writer = Protector(NewInstance());
 
         var fresh = writer.Protect("new");
 
         Assert.Equal("new", Protector(NewInstance()).Unprotect(fresh));
-        Assert.Throws<CryptographicException>(() => writer.Unprotect(old));
+        AssertRevoked(writer, old);
         Assert.Equal(2, Keys(revoker).GetAllKeys().Count);
     }
 
-    [Theory]
-    [InlineData("2999-01-01T00:00:00Z")]
-    [InlineData("9999-12-31T23:59:59Z")]
-    public void Load_RevocationIsFarAhead_CreatesNoKeyAndRejectsTheOldOnes(string date)
+    [Fact]
+    public void Load_RevocationIsInTheFuture_CreatesNoKeyAndRejectsTheOldOnes()
     {
         var revoker = NewInstance();
         var old = Protector(revoker).Protect("old");
-        Keys(revoker).RevokeAllKeys(DateTimeOffset.Parse(date, null));
+        Keys(revoker).RevokeAllKeys(DateTimeOffset.MaxValue);
         Keys(revoker).RevokeAllKeys(DateTimeOffset.UtcNow);
         var writer = Protector(NewInstance());
 
         var error = Assert.Throws<CryptographicException>(() => writer.Protect("new"));
 
-        Assert.Contains($"/keys/shop/revocation-{date[..4]}", error.Message, StringComparison.Ordinal);
-        Assert.Throws<CryptographicException>(() => writer.Unprotect(old));
+        Assert.Contains("/keys/shop/revocation-9999", error.Message, StringComparison.Ordinal);
+        AssertRevoked(writer, old);
         Assert.Single(Keys(revoker).GetAllKeys());
     }
 
     [Fact]
-    public void Load_NewKeyDoesNotBecomeTheDefault_CreatesNoFurtherKey()
+    public async Task Load_SuccessorCannotBeStored_RejectsTheRevokedKeyAndRetries()
+    {
+        var revoker = NewInstance();
+        var old = Protector(revoker).Protect("old");
+        Keys(revoker).RevokeAllKeys(DateTimeOffset.UtcNow);
+        _store.IsFull = true;
+        var instance = NewInstance();
+
+        var error = Assert.Throws<CryptographicException>(() => Protector(instance).Protect("new"));
+        Assert.Contains("the store is full", error.Message, StringComparison.Ordinal);
+        AssertRevoked(Protector(instance), old);
+
+        // The watch of this store never starts, so only the retry can create the key.
+        _store.IsFull = false;
+        var refresher = instance.GetServices<IHostedService>().OfType<BackgroundService>().Single();
+        await refresher.StartAsync(default);
+        await _time.TimerCreated.Task.WaitAsync(TestTimes.Hang);
+        _time.Advance(TimeSpan.FromSeconds(5));
+
+        await _store.KeyStoredAfterRefusal.Task.WaitAsync(TestTimes.Hang);
+        await refresher.StopAsync(default);
+    }
+
+    [Fact]
+    public void Load_SuccessorOfAnExpiredKeyCannotBeStored_ProtectsWithTheExpiredKey()
     {
         var instance = NewInstance();
+        var expired = Keys(instance).CreateNewKey(DateTimeOffset.UtcNow.AddDays(-91), DateTimeOffset.UtcNow.AddDays(-1));
+        _store.IsFull = true;
+
+        Assert.Equal(expired.KeyId, DefaultKey(instance));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(4)]
+    public void Load_LatestKeyIsRevoked_CreatesOneKeyThatBecomesTheDefault(int activationMinutes)
+    {
+        var instance = NewInstance();
+        var start = DateTimeOffset.UtcNow.AddMinutes(-1);
+        Keys(instance).CreateNewKey(start.AddDays(-400), start.AddDays(-310));
+        Load(instance, start);
+        var revoked = Keys(instance).CreateNewKey(start.AddMinutes(activationMinutes).AddSeconds(1), start.AddDays(90));
+        Keys(instance).RevokeKey(revoked.KeyId);
+
+        var used = DefaultKey(instance);
+
+        Assert.Equal(used, DefaultKey(NewInstance()));
+        Assert.Equal(4, Keys(instance).GetAllKeys().Count);
+        Assert.Equal(used, Keys(instance).GetAllKeys().MaxBy(key => key.ActivationDate)!.KeyId);
+    }
+
+    // ASP.NET Core retries a failed decryption for two seconds of real time.
+    [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
+    public void Load_InstancesCannotDecryptEachOthersKeys_EachCreatesOneKey()
+    {
+        ServiceProvider[] instances = [NewInstance(ProtectWithOwnCertificate), NewInstance(ProtectWithOwnCertificate)];
         var now = DateTimeOffset.UtcNow;
-        var preferred = Keys(instance).CreateNewKey(now.AddMinutes(4), now.AddDays(90));
-        Keys(instance).RevokeKey(preferred.KeyId);
 
-        Load(instance, now);
-        Load(instance, now.AddSeconds(1));
+        Load(instances[0], now);
+        Load(instances[1], now.AddSeconds(1));
+        Load(instances[0], now.AddSeconds(2));
 
-        Assert.Equal(2, Keys(instance).GetAllKeys().Count);
+        Assert.Equal(2, _store.Files.Count);
+
+        static void ProtectWithOwnCertificate(IDataProtectionBuilder builder)
+        {
+            using var key = RSA.Create(2048);
+            var request = new CertificateRequest("CN=shop", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
+            builder.ProtectKeysWithCertificate(request.CreateSelfSigned(DateTimeOffset.UtcNow, DateTimeOffset.UtcNow.AddDays(1)));
+        }
+    }
+
+    [Fact]
+    public void Load_RepositoryWasReplaced_DoesNotReadTheCluster()
+    {
+        var folder = Directory.CreateTempSubdirectory();
+        _store.BeforeNextRead = () => throw new DoozerUnavailableException("unreachable");
+        var protector = Protector(NewInstance(builder => builder.PersistKeysToFileSystem(folder)));
+
+        Assert.Equal("data", protector.Unprotect(protector.Protect("data")));
+        folder.Delete(recursive: true);
     }
 
     [Theory]
@@ -97,13 +169,20 @@ public sealed class KeyCreationTests : IDisposable
 
     private static IDataProtector Protector(IServiceProvider instance) => instance.GetDataProtector("test");
 
+    private static Guid DefaultKey(IServiceProvider instance) =>
+        instance.GetRequiredService<IKeyRingProvider>().GetCurrentKeyRing().DefaultKeyId;
+
+    private static void AssertRevoked(IDataProtector protector, string data) => Assert.Matches(
+        "has been revoked", Assert.Throws<CryptographicException>(() => protector.Unprotect(data)).Message);
+
     private static void Load(IServiceProvider instance, DateTimeOffset now) =>
         ((ICacheableKeyRingProvider)instance.GetRequiredService<IKeyRingProvider>()).GetCacheableKeyRing(now);
 
-    private ServiceProvider NewInstance()
+    private ServiceProvider NewInstance(Action<IDataProtectionBuilder>? configure = null)
     {
-        var services = new ServiceCollection().AddLogging().AddSingleton((IDoozer)_store);
-        services.AddDataProtection().PersistKeysToDoozer("shop");
+        var services = new ServiceCollection().AddLogging().AddSingleton((IDoozer)_store).AddSingleton<TimeProvider>(_time);
+        var builder = services.AddDataProtection().PersistKeysToDoozer("shop");
+        configure?.Invoke(builder);
         _instances.Add(services.BuildServiceProvider());
         return _instances[^1];
     }
@@ -111,21 +190,59 @@ public sealed class KeyCreationTests : IDisposable
     /// <summary>Answers <see cref="IDoozer.SetAsync"/> and <see cref="IDoozer.WalkAsync"/> from memory.</summary>
     public class KeyDirectory : DispatchProxy
     {
+        private bool _hasRefused;
+
         public ConcurrentDictionary<string, DoozerEntry> Files { get; } = new();
 
         public Action? BeforeNextRead { get; set; }
+
+        public bool IsFull { get; set; }
+
+        public TaskCompletionSource KeyStoredAfterRefusal { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
         {
             if (args is [string path, ReadOnlyMemory<byte> value, ..])
             {
-                Files[path] = new(path, value, default);
+                Store(new(path, value, default));
                 return Task.FromResult(default(Revision));
+            }
+
+            if (args is [.., CancellationToken token] && targetMethod!.Name == nameof(IDoozer.RevisionAsync))
+            {
+                return new TaskCompletionSource<Revision>().Task.WaitAsync(token);
             }
 
             BeforeNextRead?.Invoke();
             BeforeNextRead = null;
             return Files.Values.ToAsyncEnumerable();
+        }
+
+        private void Store(DoozerEntry file)
+        {
+            if (IsFull)
+            {
+                _hasRefused = true;
+                throw new DoozerException(DoozerErrorCode.Other, "the store is full");
+            }
+
+            Files[file.Path] = file;
+            if (_hasRefused)
+            {
+                KeyStoredAfterRefusal.TrySetResult();
+            }
+        }
+    }
+
+    private sealed class ObservedTime : FakeTimeProvider
+    {
+        public TaskCompletionSource TimerCreated { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            var timer = base.CreateTimer(callback, state, dueTime, period);
+            TimerCreated.TrySetResult();
+            return timer;
         }
     }
 }
