@@ -75,7 +75,7 @@ public static class DoozerDataProtectionExtensions
             return;
         }
 
-        services.AddSingleton<KeyCreator>();
+        services.AddSingleton<KeySupplier>();
         services.AddSingleton<ExpiringKeyManager>();
         services.Replace(ServiceDescriptor.Singleton(provider => (IKeyRingProvider)ActivatorUtilities.CreateInstance(
             provider, type, provider.GetRequiredService<ExpiringKeyManager>())));

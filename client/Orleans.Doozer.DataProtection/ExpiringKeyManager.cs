@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.DataProtection.KeyManagement;
 namespace Orleans.Doozer;
 
 /// <summary>Wraps the application's key manager, so that the cached key ring can also be expired from outside.</summary>
-internal sealed class ExpiringKeyManager(IKeyManager inner, KeyCreator creator) : IKeyManager, IDisposable
+internal sealed class ExpiringKeyManager(IKeyManager inner, KeySupplier supplier) : IKeyManager, IDisposable
 {
     private readonly Lock _lock = new();
     private CancellationTokenSource? _expiration;
@@ -37,9 +37,9 @@ internal sealed class ExpiringKeyManager(IKeyManager inner, KeyCreator creator) 
     }
 
     public IKey CreateNewKey(DateTimeOffset activationDate, DateTimeOffset expirationDate) =>
-        creator.Supply(activationDate, expirationDate);
+        supplier.CreateNewKey(activationDate, expirationDate);
 
-    public IReadOnlyCollection<IKey> GetAllKeys() => inner.GetAllKeys();
+    public IReadOnlyCollection<IKey> GetAllKeys() => supplier.GetAllKeys();
 
     public void RevokeKey(Guid keyId, string? reason = null) => inner.RevokeKey(keyId, reason);
 

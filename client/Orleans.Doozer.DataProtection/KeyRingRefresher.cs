@@ -7,14 +7,14 @@ namespace Orleans.Doozer;
 /// <summary>Reloads the key ring when a key file changes. ASP.NET Core alone reloads it once a day, so an instance would reject
 /// data protected with a key that another instance just created, and would keep accepting a revoked key.</summary>
 internal sealed partial class KeyRingRefresher(
-    KeyFiles files, IDoozer doozer, ExpiringKeyManager keys, KeyCreator creator, IKeyRingProvider ring, TimeProvider time,
+    KeyFiles files, IDoozer doozer, ExpiringKeyManager keys, KeySupplier supplier, IKeyRingProvider ring, TimeProvider time,
     ILogger<KeyRingRefresher> logger) : BackgroundService
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ReloadCheck = TimeSpan.FromMilliseconds(50);
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-        Task.WhenAll(WatchAsync(stoppingToken), RetryCreationAsync(stoppingToken));
+        Task.WhenAll(WatchAsync(stoppingToken), RepeatIncompleteLoadsAsync(stoppingToken));
 
     private async Task WatchAsync(CancellationToken stoppingToken)
     {
@@ -46,14 +46,15 @@ internal sealed partial class KeyRingRefresher(
         }
     }
 
-    private async Task RetryCreationAsync(CancellationToken stoppingToken)
+    private async Task RepeatIncompleteLoadsAsync(CancellationToken stoppingToken)
     {
-        await foreach (var failure in creator.Failures.ReadAllAsync(stoppingToken).ConfigureAwait(false))
+        await foreach (var failure in supplier.Failures.ReadAllAsync(stoppingToken).ConfigureAwait(false))
         {
-            LogNotCreated(failure.Reason);
-            await Task.Delay(failure.RetryAfter, time, stoppingToken).ConfigureAwait(false);
+            LogNotUpdated(failure.Reason);
+            var remaining = failure.RetryAt - DateTimeOffset.UtcNow;
+            await Task.Delay(remaining > ReloadCheck ? remaining : ReloadCheck, time, stoppingToken).ConfigureAwait(false);
 
-            // ASP.NET Core logs a failed load and repeats it.
+            // ASP.NET Core logs a load that fails entirely, and repeats it after two minutes.
             await ReloadAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
@@ -81,6 +82,6 @@ internal sealed partial class KeyRingRefresher(
     [LoggerMessage(1, LogLevel.Warning, "Cannot watch the Data Protection keys in {Glob}; retrying. {Reason}")]
     private partial void LogNotWatching(string glob, string reason);
 
-    [LoggerMessage(2, LogLevel.Warning, "Cannot create a Data Protection key; retrying. {Reason}")]
-    private partial void LogNotCreated(string reason);
+    [LoggerMessage(2, LogLevel.Warning, "Cannot update the Data Protection keys; retrying. {Reason}")]
+    private partial void LogNotUpdated(string reason);
 }

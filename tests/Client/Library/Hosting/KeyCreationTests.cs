@@ -2,9 +2,11 @@ using System.Collections.Concurrent;
 using System.Reflection;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Xml.Linq;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.AspNetCore.DataProtection.KeyManagement.Internal;
+using Microsoft.AspNetCore.DataProtection.XmlEncryption;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Time.Testing;
@@ -74,6 +76,41 @@ public sealed class KeyCreationTests : IDisposable
     }
 
     [Fact]
+    public void Load_ClusterFailsAfterTheRevocationWasRead_RejectsTheRevokedKey()
+    {
+        var revoker = NewInstance();
+        var old = Protector(revoker).Protect("old");
+        Keys(revoker).RevokeAllKeys(DateTimeOffset.UtcNow);
+        _store.ReadsBeforeOutage = 1;
+
+        AssertRevoked(Protector(NewInstance()), old);
+    }
+
+    [Fact]
+    public void Load_ClusterFailsAfterTheKeyWasStored_KeepsThatKey()
+    {
+        var instance = NewInstance();
+        _store.ReadsBeforeOutage = 2;
+
+        Load(instance, DateTimeOffset.UtcNow);
+
+        Assert.EndsWith(DefaultKey(instance).ToString(), Assert.Single(_store.Files).Key, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Load_EncryptorFails_RejectsTheRevokedKey()
+    {
+        var revoker = NewInstance();
+        var old = Protector(revoker).Protect("old");
+        Keys(revoker).RevokeAllKeys(DateTimeOffset.UtcNow);
+        var protector = Protector(NewInstance(builder => builder.AddKeyManagementOptions(
+            options => options.XmlEncryptor = new UnreachableVault())));
+
+        AssertRevoked(protector, old);
+        Assert.IsType<HttpRequestException>(Assert.Throws<CryptographicException>(() => protector.Protect("new")).InnerException);
+    }
+
+    [Fact]
     public void Load_SuccessorOfAnExpiredKeyCannotBeStored_ProtectsWithTheExpiredKey()
     {
         var instance = NewInstance();
@@ -128,7 +165,7 @@ public sealed class KeyCreationTests : IDisposable
     public void Load_RepositoryWasReplaced_DoesNotReadTheCluster()
     {
         var folder = Directory.CreateTempSubdirectory();
-        _store.BeforeNextRead = () => throw new DoozerUnavailableException("unreachable");
+        _store.ReadsBeforeOutage = 0;
         var protector = Protector(NewInstance(builder => builder.PersistKeysToFileSystem(folder)));
 
         Assert.Equal("data", protector.Unprotect(protector.Protect("data")));
@@ -196,6 +233,8 @@ public sealed class KeyCreationTests : IDisposable
 
         public Action? BeforeNextRead { get; set; }
 
+        public int ReadsBeforeOutage { get; set; } = int.MaxValue;
+
         public bool IsFull { get; set; }
 
         public TaskCompletionSource KeyStoredAfterRefusal { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -213,6 +252,12 @@ public sealed class KeyCreationTests : IDisposable
                 return new TaskCompletionSource<Revision>().Task.WaitAsync(token);
             }
 
+            if (ReadsBeforeOutage == 0)
+            {
+                throw new DoozerUnavailableException("unreachable");
+            }
+
+            ReadsBeforeOutage--;
             BeforeNextRead?.Invoke();
             BeforeNextRead = null;
             return Files.Values.ToAsyncEnumerable();
@@ -232,6 +277,11 @@ public sealed class KeyCreationTests : IDisposable
                 KeyStoredAfterRefusal.TrySetResult();
             }
         }
+    }
+
+    private sealed class UnreachableVault : IXmlEncryptor
+    {
+        public EncryptedXmlInfo Encrypt(XElement plaintextElement) => throw new HttpRequestException("the vault is unreachable");
     }
 
     private sealed class ObservedTime : FakeTimeProvider

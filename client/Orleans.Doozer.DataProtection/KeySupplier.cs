@@ -7,10 +7,14 @@ using Microsoft.Extensions.Options;
 
 namespace Orleans.Doozer;
 
-/// <summary>Supplies the key that a load of the key ring asks for, and stores a new one only if that helps.</summary>
-/// <remarks>Each stored key makes all instances reload, so a key that does not satisfy a load could start an endless series.
-/// Dates come from the system clock, because ASP.NET Core does not use the application's <see cref="TimeProvider"/>.</remarks>
-internal sealed class KeyCreator(IKeyManager keys, IOptions<KeyManagementOptions> options)
+/// <summary>Supplies a load of the key ring with the stored keys, and with a new key if it asks for one.</summary>
+/// <remarks>
+/// <para>Each stored key makes all instances reload, so a key that does not satisfy a load could start an endless series.</para>
+/// <para>After a failed load, ASP.NET Core keeps the earlier ring for two minutes and accepts its revoked keys. A load therefore
+/// completes with the keys that are available, and <see cref="KeyRingRefresher"/> repeats it.</para>
+/// <para>Dates come from the system clock, because ASP.NET Core ignores the application's <see cref="TimeProvider"/>.</para>
+/// </remarks>
+internal sealed class KeySupplier(IKeyManager keys, IOptions<KeyManagementOptions> options)
 {
     // ASP.NET Core's default key is the one with the latest activation, which may be this far in the future.
     private static readonly TimeSpan ClockSkew = TimeSpan.FromMinutes(5);
@@ -19,14 +23,32 @@ internal sealed class KeyCreator(IKeyManager keys, IOptions<KeyManagementOptions
     private readonly Channel<Failure> _failures =
         Channel.CreateBounded<Failure>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
 
-    private volatile IKey? _last;
+    private volatile IReadOnlyCollection<IKey>? _lastRead;
+    private volatile IKey? _lastCreated;
 
-    /// <summary>Gets an item each time that a load does not receive the key it asked for, and must be repeated.</summary>
+    /// <summary>Gets an item each time that a load does not receive what it asked for, and must be repeated.</summary>
     public ChannelReader<Failure> Failures => _failures.Reader;
 
-    public IKey Supply(DateTimeOffset activation, DateTimeOffset expiration)
+    private static DateTimeOffset NextRetry => DateTimeOffset.UtcNow + RetryDelay;
+
+    public IReadOnlyCollection<IKey> GetAllKeys()
     {
-        var stored = keys.GetAllKeys();
+        try
+        {
+            var stored = keys.GetAllKeys();
+            _lastRead = stored;
+            return stored;
+        }
+        catch (DoozerUnavailableException exception) when (_lastRead is { } earlier)
+        {
+            _failures.Writer.TryWrite(new(exception.Message, NextRetry));
+            return earlier;
+        }
+    }
+
+    public IKey CreateNewKey(DateTimeOffset activation, DateTimeOffset expiration)
+    {
+        var stored = _lastRead ?? GetAllKeys();
         var preferred = stored.Where(key => key.ActivationDate <= activation + ClockSkew).MaxBy(key => key.ActivationDate);
         if (preferred is { IsRevoked: true })
         {
@@ -38,42 +60,42 @@ internal sealed class KeyCreator(IKeyManager keys, IOptions<KeyManagementOptions
             return own;
         }
 
-        // The application may have replaced the repository.
-        var (path, revokedBefore) = (options.Value.XmlRepository as KeyFiles)?.ReadLatestRevocation() ?? default;
-        var ahead = revokedBefore - DateTimeOffset.UtcNow;
-        if (ahead > TimeSpan.Zero)
-        {
-            var reason = $"{path} revokes all keys created before {revokedBefore:u}, which this machine's clock has not reached. "
-                + "If that date is wrong, call RevokeAllKeys with the current time, and then delete the file.";
-            return Substitute(stored, new(reason, ahead < RetryDelay ? ahead : RetryDelay));
-        }
-
         try
         {
+            // The application may have replaced the repository.
+            var (path, revokedBefore) = (options.Value.XmlRepository as KeyFiles)?.ReadLatestRevocation() ?? default;
+            if (revokedBefore > DateTimeOffset.UtcNow)
+            {
+                var reason = $"{path} revokes all keys created before {revokedBefore:u}, which this machine's clock has not "
+                    + "reached. If that date is wrong, call RevokeAllKeys with the current time, and then delete the file.";
+                return Substitute(stored, new(reason, revokedBefore < NextRetry ? revokedBefore : NextRetry));
+            }
+
             // The activation also becomes the creation date. It is the start of the load, so it can precede the revocation.
             var created = keys.CreateNewKey(Later(activation, revokedBefore), expiration);
-            _last = created;
+            _lastCreated = created;
+            _lastRead = [.. stored, created];
             return created;
         }
-        catch (DoozerException exception)
+        catch (Exception exception)
         {
-            return Substitute(stored, new(exception.Message, RetryDelay, exception));
+            // The application's XML encryptor may throw any exception.
+            return Substitute(stored, new(exception.Message, NextRetry, exception));
         }
     }
 
     private static DateTimeOffset Later(DateTimeOffset first, DateTimeOffset second) => first > second ? first : second;
 
     private IKey? FindOwnRecentKey(IEnumerable<IKey> stored, DateTimeOffset activation) => stored.FirstOrDefault(key =>
-        key.KeyId == _last?.KeyId && !key.IsRevoked && (activation - key.ActivationDate).Duration() <= ClockSkew);
+        key.KeyId == _lastCreated?.KeyId && !key.IsRevoked && (activation - key.ActivationDate).Duration() <= ClockSkew);
 
-    // The load must complete, because after a failed load ASP.NET Core keeps the earlier ring and accepts its revoked keys.
     private IKey Substitute(IEnumerable<IKey> stored, Failure failure)
     {
         _failures.Writer.TryWrite(failure);
         return stored.Where(key => !key.IsRevoked).MaxBy(key => key.ActivationDate) ?? new MissingKey(failure);
     }
 
-    public sealed record Failure(string Reason, TimeSpan RetryAfter, Exception? Cause = null);
+    public sealed record Failure(string Reason, DateTimeOffset RetryAt, Exception? Cause = null);
 
     /// <summary>The default key of a ring that cannot protect data.</summary>
     private sealed class MissingKey(Failure failure) : IKey
@@ -85,7 +107,7 @@ internal sealed class KeyCreator(IKeyManager keys, IOptions<KeyManagementOptions
         public DateTimeOffset ActivationDate => DateTimeOffset.MinValue;
 
         // The ring expires with its default key, so it is also reloaded in a program that has not started a host.
-        public DateTimeOffset ExpirationDate { get; } = DateTimeOffset.UtcNow + failure.RetryAfter;
+        public DateTimeOffset ExpirationDate => failure.RetryAt;
 
         public bool IsRevoked => false;
 
