@@ -90,16 +90,4 @@ public sealed class SecurityWarningsTests
 
     private static SiloSettings Read(params string[] arguments) =>
         SiloCommandLine.Read(SiloCommandLine.Create().Parse(arguments), TestSettings.Of());
-
-    private sealed class ObservedTime : FakeTimeProvider
-    {
-        public TaskCompletionSource HasTimer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            var timer = base.CreateTimer(callback, state, dueTime, period);
-            HasTimer.TrySetResult();
-            return timer;
-        }
-    }
 }

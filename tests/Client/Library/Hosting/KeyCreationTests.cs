@@ -9,7 +9,6 @@ using Microsoft.AspNetCore.DataProtection.KeyManagement.Internal;
 using Microsoft.AspNetCore.DataProtection.XmlEncryption;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Orleans.Doozer.Client.Tests;
 
@@ -68,7 +67,7 @@ public sealed class KeyCreationTests : IDisposable
         _store.IsFull = false;
         var refresher = instance.GetServices<IHostedService>().OfType<BackgroundService>().Single();
         await refresher.StartAsync(default);
-        await _time.TimerCreated.Task.WaitAsync(TestTimes.Hang);
+        await _time.HasTimer.Task.WaitAsync(TestTimes.Hang);
         _time.Advance(TimeSpan.FromSeconds(5));
 
         await _store.KeyStoredAfterRefusal.Task.WaitAsync(TestTimes.Hang);
@@ -282,17 +281,5 @@ public sealed class KeyCreationTests : IDisposable
     private sealed class UnreachableVault : IXmlEncryptor
     {
         public EncryptedXmlInfo Encrypt(XElement plaintextElement) => throw new HttpRequestException("the vault is unreachable");
-    }
-
-    private sealed class ObservedTime : FakeTimeProvider
-    {
-        public TaskCompletionSource TimerCreated { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            var timer = base.CreateTimer(callback, state, dueTime, period);
-            TimerCreated.TrySetResult();
-            return timer;
-        }
     }
 }
