@@ -11,7 +11,7 @@ internal sealed class DoozerGrainStorage(
     IDoozer doozer, StateFiles files, IGrainStorageSerializer serializer, IActivatorProvider activators, TimeProvider time)
     : IGrainStorage, IDoozerGrainStorage
 {
-    private readonly StateTombstones _tombstones = new(doozer, $"cleared state in {files.Root}", time);
+    private readonly StateTombstones _tombstones = new($"cleared state in {files.Root}", time);
     private readonly ConcurrentDictionary<Type, bool> _readableTypes = [];
 
     public JointStates Joint { get; init; } = new(accessor: null);
@@ -160,50 +160,17 @@ internal sealed class DoozerGrainStorage(
     {
         var path = files.Of(grainId, stateName);
         var caller = Joint.Caller;
-        var isEncrypted = false;
-        var revision = await new StateWriter(doozer, Codec, Encrypt)
-            .WriteAsync(new(path, grainId, stateName), grainState, ClearAtAsync, cancellationToken).ConfigureAwait(false);
-        IssuedEtags.IssueAfterClear(grainState, revision, isEncrypted);
+        var etag = CreateEtagPart(new(path, grainId, stateName), grainState);
+        List<WritePart> parts = [etag, _tombstones.CreatePart(path, () => NameRecord.Create(etag.State, Codec, etag.Encrypts))];
+        var cleared = await WriteLoop.CommitAsync(doozer, parts, cancellationToken).ConfigureAwait(false);
+        IssuedEtags.IssueAfterClear(grainState, cleared.Revision, etag.Encrypts);
         grainState.State = New<T>();
         grainState.RecordExists = false;
         Joint.Find(caller, grainId, stateName)?.OnReplaced();
-
-        Task<TransactionResult> ClearAtAsync(Revision expected, bool encrypt)
-        {
-            isEncrypted = encrypt;
-            var names = CreateNameRecord(stateName, grainId, path, encrypt);
-            return CommitAsync(names, record => _tombstones.ClearAsync(path, expected, record, cancellationToken));
-        }
     }
 
-    /// <summary>Makes a change together with the name record, or without it if only the record is in the way.</summary>
-    private static async Task<TransactionResult> CommitAsync(NameRecord? names, Func<NameRecord?, Task<TransactionResult>> commit)
-    {
-        try
-        {
-            return await commit(names).ConfigureAwait(false);
-        }
-        catch (DoozerException exception)
-            when (names is not null && (exception.LacksRoom || exception.Code == DoozerErrorCode.AccessDenied))
-        {
-            // The state may fit only without the record, or an access token may cover only its path. A listing reports the gap.
-            return await commit(null).ConfigureAwait(false);
-        }
-    }
-
-    private static DoozerTransaction CreateTransaction(
-        string path, Revision expected, ReadOnlyMemory<byte> value, NameRecord? names)
-    {
-        DoozerCompare[] conditions = [new(path, CompareKind.At, expected)];
-        var state = new DoozerWrite(WriteKind.Set, path, value);
-        if (names is null)
-        {
-            return new(conditions, [state], []);
-        }
-
-        // The state comes last, because its ETag is the revision of the transaction's last change.
-        return new(conditions, [new(WriteKind.Set, names.Path, names.Value), state], []);
-    }
+    private EtagPart CreateEtagPart<T>(StoredState state, IGrainState<T> holder) =>
+        new(doozer, Codec, state, IssuedEtags.Describe(holder), Encrypt);
 
     private async Task StoreAsync<T>(
         string stateName,
@@ -213,16 +180,20 @@ internal sealed class DoozerGrainStorage(
         IJointWrite? joint,
         CancellationToken cancellationToken)
     {
-        var path = files.Of(grainId, stateName);
-        var keys = BeginKeyedWrite(stateName, grainId, path, grainState);
-        var hasNameRecord = false;
-        ReadOnlyMemory<byte> value = default;
-        KnownState known = default;
+        var etag = CreateEtagPart(new(files.Of(grainId, stateName), grainId, stateName), grainState);
+        var value = new ValuePart(etag, Codec, plain, ShouldCompress);
+        var names = new NameRecordPart(etag, Codec);
+        List<WritePart> parts = [etag, value, names];
+        if (CreateFencePart(etag, grainState) is { } fences)
+        {
+            parts.Add(fences);
+        }
+
         try
         {
-            var revision = await new StateWriter(doozer, Codec, Encrypt)
-                .WriteAsync(new(path, grainId, stateName), grainState, WriteAtAsync, cancellationToken).ConfigureAwait(false);
-            IssuedEtags.IssueAfterWrite(grainState, revision, known, hasNameRecord);
+            joint?.AddParts(doozer, parts);
+            var written = await WriteLoop.CommitAsync(doozer, parts, cancellationToken).ConfigureAwait(false);
+            IssuedEtags.IssueAfterWrite(grainState, written.Revision, value.Known, names.IsRecorded);
         }
         catch (ValueCodecException exception)
         {
@@ -231,50 +202,26 @@ internal sealed class DoozerGrainStorage(
         catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LimitExceeded)
         {
             // The store's error has the same code for a full store, where the setting is not the cause.
-            var needsCompression = !MayCompress(known.IsEncrypted) && value.Length > StateSize.LimitOf(doozer) / 2;
+            var needsCompression = !MayCompress(etag.Encrypts) && value.StoredBytes > StateSize.LimitOf(doozer) / 2;
             throw Rejections.Report(stateName, grainId, exception, hasEvents: joint is not null, needsCompression);
         }
 
         grainState.RecordExists = true;
-        Rejections.WarnIfNearLimit(stateName, grainId, "as stored", value.Length, StateSize.LimitOf(doozer));
-        if (MayCompress(known.IsEncrypted))
+        Rejections.WarnIfNearLimit(stateName, grainId, "as stored", value.StoredBytes, StateSize.LimitOf(doozer));
+        if (MayCompress(etag.Encrypts))
         {
-            Rejections.WarnIfNearLimit(stateName, grainId, "before compression", known.Length, ValueCodec.MaxBytes);
-        }
-
-        Task<TransactionResult> WriteAtAsync(Revision expected, bool encrypt)
-        {
-            value = Codec.Encode(path, plain, ShouldCompress(plain.Span, encrypt), encrypt, out var encoding);
-            known = new(plain.Span, encoding);
-            return keys?.CommitAsync(expected, fences => SendAsync(expected, encrypt, fences), cancellationToken)
-                ?? SendAsync(expected, encrypt, []);
-        }
-
-        Task<TransactionResult> SendAsync(Revision expected, bool encrypt, IReadOnlyList<DoozerCompare> fences)
-        {
-            var isRecorded = IssuedEtags.HasNameRecord(grainState, expected);
-            return CommitAsync(isRecorded ? null : CreateNameRecord(stateName, grainId, path, encrypt), record =>
-            {
-                hasNameRecord = isRecorded || record is not null;
-                var transaction = CreateTransaction(path, expected, value, record);
-                if (fences.Count > 0)
-                {
-                    transaction = KeyedWrite.AddFences(transaction, fences);
-                }
-
-                return joint?.CommitAsync(doozer, transaction, cancellationToken)
-                    ?? doozer.CommitAsync(transaction, null, cancellationToken);
-            });
+            Rejections.WarnIfNearLimit(stateName, grainId, "before compression", plain.Length, ValueCodec.MaxBytes);
         }
     }
 
     // The values must be those of the serialized state, so nothing may be awaited before this call.
-    private KeyedWrite? BeginKeyedWrite<T>(string stateName, GrainId grainId, string path, IGrainState<T> grainState)
+    private FencePart? CreateFencePart<T>(EtagPart etag, IGrainState<T> grainState)
     {
+        var grainId = etag.State.Grain!.Value;
         List<(UniqueKey, string?)>? values = null;
         foreach (var key in UniqueKeys)
         {
-            if (key.Covers(grainId, stateName))
+            if (key.Covers(grainId, etag.State.Name!))
             {
                 values ??= [];
                 values.Add((key, key.ValueOf(grainState.State)));
@@ -287,7 +234,7 @@ internal sealed class DoozerGrainStorage(
         }
 
         var activation = Joint.Caller?.GrainId == grainId ? Joint.Caller : null;
-        return new(doozer, new(path, grainId, stateName), grainState, values, activation);
+        return new(doozer, etag, grainState, values, activation);
     }
 
     private void RememberKeys<T>(string stateName, GrainId grainId, IGrainState<T> grainState, Revision revision)
@@ -299,16 +246,6 @@ internal sealed class DoozerGrainStorage(
                 key.RememberRead(grainState, revision, grainState.State);
             }
         }
-    }
-
-    private NameRecord? CreateNameRecord(string stateName, GrainId grainId, string path, bool encrypt)
-    {
-        if (OrleansFiles.FindNameRecord(path) is not { } record)
-        {
-            return null;
-        }
-
-        return new(record, Codec.Encode(record, NameRecord.Format(grainId, stateName), compress: false, encrypt));
     }
 
     private T Deserialize<T>(string stateName, GrainId grainId, DoozerEntry file, out KnownState known)
@@ -373,7 +310,7 @@ internal sealed class DoozerGrainStorage(
         OrleansException Report(Exception cause, string reason, string remedy) => ReportSerializerFailure(
             grainId,
             cause,
-            isSecret: (Encrypt ?? IssuedEtags.IsEncrypted(grainState)) != false,
+            isSecret: (Encrypt ?? IssuedEtags.Describe(grainState).IsEncrypted) != false,
             $"The state '{stateName}' of grain {grainId} was not written, because {reason}",
             remedy);
     }

@@ -15,23 +15,16 @@ internal static class IssuedEtags
 {
     private static readonly ConditionalWeakTable<object, Entry> Entries = [];
 
-    /// <summary>Returns the state that a holder's ETag stands for, or null if this process did not issue that instance.</summary>
-    public static KnownState? Find<T>(IGrainState<T> holder) => FindEntry(holder)?.State;
-
-    /// <summary>Determines whether a holder's state is encrypted, or was before the holder cleared it.</summary>
-    /// <returns>Null if only the file shows that, as after a migration.</returns>
-    public static bool? IsEncrypted<T>(IGrainState<T> holder)
+    /// <summary>Returns a holder's ETag, with what this process knows if it has issued that instance.</summary>
+    public static HeldEtag Describe<T>(IGrainState<T> holder)
     {
         if (FindEntry(holder) is { } entry)
         {
-            return entry.State?.IsEncrypted ?? entry.WasEncrypted;
+            return new(holder.ETag, entry.State, entry.State?.IsEncrypted ?? entry.WasEncrypted, entry.NamedAt);
         }
 
-        return StateEtag.Parse(holder.ETag) is { HasState: true } ? null : false;
+        return new(holder.ETag, IsEncrypted: StateEtag.Parse(holder.ETag) is { HasState: true } ? null : false);
     }
-
-    /// <summary>Determines whether a holder wrote a revision, and had committed the name record by then.</summary>
-    public static bool HasNameRecord<T>(IGrainState<T> holder, Revision revision) => FindEntry(holder)?.NamedAt == revision;
 
     /// <summary>Gives a holder the ETag of the state that it has read.</summary>
     public static void IssueAfterRead<T>(IGrainState<T> holder, Revision revision, KnownState state)

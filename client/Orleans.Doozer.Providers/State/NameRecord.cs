@@ -16,6 +16,21 @@ internal sealed record NameRecord(string Path, ReadOnlyMemory<byte> Value)
     // Operators search dumps for the ID, so letters are not escaped.
     private static readonly JsonWriterOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
+    /// <summary>Returns the record of a state, or null if its path has both names in full.</summary>
+    public static NameRecord? Create(StoredState state, ValueCodec codec, bool encrypt)
+    {
+        if (OrleansFiles.FindNameRecord(state.Path) is not { } path)
+        {
+            return null;
+        }
+
+        return new(path, codec.Encode(path, Format(state.Grain!.Value, state.Name!), compress: false, encrypt));
+    }
+
+    /// <summary>Determines whether a write may succeed without its record. A listing then reports the gap.</summary>
+    /// <remarks>The state may fit only without the record, or an access token may cover only its path.</remarks>
+    public static bool MayCause(DoozerException refusal) => refusal.LacksRoom || refusal.Code == DoozerErrorCode.AccessDenied;
+
     public static ReadOnlyMemory<byte> Format(GrainId grain, string state)
     {
         var buffer = new ArrayBufferWriter<byte>();

@@ -4,73 +4,109 @@ namespace Orleans.Doozer;
 /// Clears grain state by writing a tombstone that stays for at least an hour. This rejects a write from a stale activation that
 /// found no state before it was first written. The tombstone then expires; otherwise short-lived grains would fill the store.
 /// </summary>
-internal sealed class StateTombstones(IDoozer doozer, string owner, TimeProvider time)
+internal sealed class StateTombstones(string owner, TimeProvider time)
 {
     private static readonly TimeSpan Retention = TimeSpan.FromHours(1);
 
     // Only a store that rejects expiring files gets a group. The next attempt to write one follows when the group is closed.
     private volatile LeaseGroup? _last;
 
-    /// <summary>Clears a state if its file is at the expected revision. A name record expires with the tombstone.</summary>
-    public async Task<TransactionResult> ClearAsync(
-        string path, Revision expected, NameRecord? names, CancellationToken cancellationToken)
+    /// <summary>Returns the part of a write that clears a state. Its name record, if any, expires with the tombstone.</summary>
+    public WritePart CreatePart(string path, Func<NameRecord?> createNames) => new TombstonePart(this, path, createNames);
+
+    private LeaseId ChooseLease(int files)
     {
-        try
+        if (_last is { } last && last.TryAdd(files, time))
         {
-            return await MarkAsync(path, expected, names, cancellationToken).ConfigureAwait(false);
+            return last.Lease;
         }
-        catch (DoozerException exception) when (exception.LacksRoom)
+
+        return LeaseId.ExpiringAfter(Retention);
+    }
+
+    private LeaseGroup CreateGroup() => new(LeaseId.Create(), time.GetTimestamp());
+
+    private DoozerWrite Grant(LeaseGroup group) => new(WriteKind.Set, group.Lease.Path, LeaseFile.Format(2 * Retention, owner));
+
+    private sealed class TombstonePart(StateTombstones tombstones, string path, Func<NameRecord?> createNames) : WritePart
+    {
+        private NameRecord? _names;
+        private bool _omitsNames;
+        private bool _deletes;
+        private LeaseGroup? _newGroup;
+
+        public override ValueTask PrepareAsync(WriteDraft draft, CancellationToken cancellationToken)
         {
-            // A nearly full store rejects tombstones, because only a delete is certain to free space.
-            var deletion = doozer.If(path).IsAt(expected);
-            if (names is not null)
+            _names = _omitsNames ? null : createNames();
+            if (_deletes)
             {
-                deletion.Delete(names.Path);
+                AddDeletion(draft);
+            }
+            else
+            {
+                AddTombstone(draft);
             }
 
-            return await deletion.Delete(path).CommitAsync(cancellationToken).ConfigureAwait(false);
+            return default;
         }
-    }
 
-    // The tombstone comes last, because its ETag is the revision of the transaction's last change.
-    private static TransactionBuilder Mark(TransactionBuilder transaction, string path, NameRecord? names, LeaseId lease)
-    {
-        if (names is not null)
+        public override bool RecoverFromRefusal(DoozerException refusal)
         {
-            transaction.Set(names.Path, names.Value, lease);
+            if (refusal.LacksRoom && !_deletes)
+            {
+                // A nearly full store rejects tombstones, because only a delete is certain to free space.
+                _deletes = true;
+                _newGroup = null;
+                return true;
+            }
+
+            if (refusal.Code == DoozerErrorCode.LeaseEnded && !_deletes && _newGroup is null)
+            {
+                // The store's format has no expiring files yet, or the group's lease was revoked or lost in a restore.
+                _newGroup = tombstones.CreateGroup();
+                return true;
+            }
+
+            if (_names is not null && NameRecord.MayCause(refusal))
+            {
+                _omitsNames = true;
+                return true;
+            }
+
+            return false;
         }
 
-        return transaction.Set(path, OrleansFiles.Tombstone.ToArray(), lease);
-    }
-
-    private async Task<TransactionResult> MarkAsync(
-        string path, Revision expected, NameRecord? names, CancellationToken cancellationToken)
-    {
-        var lease = LeaseId.ExpiringAfter(Retention);
-        if (_last is { } last && last.TryAdd(names is null ? 1 : 2, time))
+        public override void OnCommitted(Revision revision)
         {
-            lease = last.Lease;
+            if (_newGroup is not null)
+            {
+                tombstones._last = _newGroup;
+            }
         }
 
-        try
+        private void AddDeletion(WriteDraft draft)
         {
-            return await Mark(doozer.If(path).IsAt(expected), path, names, lease)
-                .CommitAsync(cancellationToken).ConfigureAwait(false);
-        }
-        catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LeaseEnded)
-        {
-            // The store's format has no expiring files yet, or the group's lease was revoked or lost in a restore.
-        }
-
-        var next = new LeaseGroup(LeaseId.Create(), time.GetTimestamp());
-        var grant = doozer.If(path).IsAt(expected).Set(next.Lease.Path, LeaseFile.Format(2 * Retention, owner));
-        var cleared = await Mark(grant, path, names, next.Lease).CommitAsync(cancellationToken).ConfigureAwait(false);
-        if (cleared.Succeeded)
-        {
-            _last = next;
+            draft.AddStorageWrite(new(WriteKind.Delete, path));
+            if (_names is not null)
+            {
+                draft.AddStorageWrite(new(WriteKind.Delete, _names.Path));
+            }
         }
 
-        return cleared;
+        private void AddTombstone(WriteDraft draft)
+        {
+            var lease = _newGroup?.Lease ?? tombstones.ChooseLease(files: _names is null ? 1 : 2);
+            draft.AddStorageWrite(new(WriteKind.Set, path, OrleansFiles.Tombstone.ToArray(), lease));
+            if (_names is not null)
+            {
+                draft.AddStorageWrite(new(WriteKind.Set, _names.Path, _names.Value, lease));
+            }
+
+            if (_newGroup is not null)
+            {
+                draft.AddStorageWrite(tombstones.Grant(_newGroup));
+            }
+        }
     }
 
     /// <summary>A group of tombstones that share a lease and expire together.</summary>

@@ -16,7 +16,7 @@ namespace Orleans.Doozer.Streaming;
 internal sealed class StateCommitter : IJointState
 {
     // A reentrant grain's further commits wait, so that those of one write fit into a transaction even with four streams each.
-    private const int MaxConcurrentCommits = JointWrite.MaxBatches / 4;
+    private const int MaxConcurrentCommits = EventsPart.MaxBatches / 4;
 
     private readonly SemaphoreSlim _commits = new(MaxConcurrentCommits);
     private readonly SemaphoreSlim _events = new(1);

@@ -131,20 +131,22 @@ internal sealed class StreamAdapter : IQueueAdapterFactory, IQueueAdapter, ICont
 
     public void Dispose() => _publisher.Dispose();
 
-    private Task<Revision> AppendAsync(OutgoingBatch batch) => StreamEncryption.RetryAsync(() => TryAppendAsync(batch));
-
-    private async Task<(Revision Result, StreamEncryption? Changed)> TryAppendAsync(OutgoingBatch batch)
+    private async Task<Revision> AppendAsync(OutgoingBatch batch)
     {
         var queue = _store.Files.QueueOf(batch.Queue);
-        var marker = await PrepareAppendAsync().ConfigureAwait(false);
-        var file = _encryption.Encode(batch.Plain, marker);
-        var condition = _encryption.ConditionOf(marker);
-        if (await _publisher.TryAppendAsync(queue, file, condition, batch.Cause).ConfigureAwait(false) is { } revision)
+        var tries = 0;
+        while (true)
         {
-            return (revision, null);
-        }
+            var marker = await PrepareAppendAsync().ConfigureAwait(false);
+            var file = _encryption.Encode(batch.Plain, marker);
+            var condition = _encryption.ConditionOf(marker);
+            if (await _publisher.TryAppendAsync(queue, file, condition, batch.Cause).ConfigureAwait(false) is { } revision)
+            {
+                return revision;
+            }
 
-        _encryption.Forget(marker);
-        return (default, _encryption);
+            _encryption.Forget(marker);
+            _encryption.CountChange(ref tries);
+        }
     }
 }

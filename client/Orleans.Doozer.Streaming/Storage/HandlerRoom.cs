@@ -5,8 +5,19 @@ namespace Orleans.Doozer.Streaming;
 /// by a condition on that batch. It is added only after a refusal, because writes with different conditions cannot share a
 /// transaction, and a publication must not fail merely because the batch has left its queue.
 /// </summary>
-internal static class HandlerRoom
+/// <param name="doozer">The store.</param>
+/// <param name="batch">The path of the batch whose handler publishes.</param>
+internal sealed class HandlerRoom(IDoozer doozer, string batch) : WritePart
 {
+    private Claim _claim;
+
+    private enum Claim
+    {
+        NotNeeded,
+        Made,
+        Withdrawn,
+    }
+
     /// <summary>Names the batch in the request context, which also reaches the grains that the handler calls.</summary>
     public static void Enter(string batch) => RequestContext.Set(StreamFiles.HandledBatchKey, batch);
 
@@ -14,51 +25,69 @@ internal static class HandlerRoom
     public static string? TakeBatch(Dictionary<string, object>? context) =>
         context is not null && context.Remove(StreamFiles.HandledBatchKey, out var batch) ? batch as string : null;
 
-    /// <summary>
-    /// Commits a publication, and repeats it as a handler's if it is refused while the handler's batch is queued.
-    /// </summary>
-    public static Task<TransactionResult> CommitAsync(
-        IDoozer doozer, DoozerTransaction publication, string? batch, CancellationToken cancellationToken) => batch is null
-        ? doozer.CommitAsync(publication, null, cancellationToken)
-        : CommitInHandlerAsync(doozer, publication, batch, cancellationToken);
-
-    private static async Task<TransactionResult> CommitInHandlerAsync(
-        IDoozer doozer, DoozerTransaction publication, string batch, CancellationToken cancellationToken)
+    /// <summary>Commits a handler's plain publication.</summary>
+    /// <param name="doozer">The store.</param>
+    /// <param name="publication">The conditions and the appends.</param>
+    /// <param name="batch">The handler's batch.</param>
+    /// <param name="refusal">The error of an attempt that the caller has made, if any.</param>
+    public static Task<TransactionResult> PublishAsync(
+        IDoozer doozer, DoozerTransaction publication, string batch, DoozerException? refusal)
     {
-        try
+        var room = new HandlerRoom(doozer, batch);
+        if (refusal is not null)
         {
-            return await doozer.CommitAsync(publication, null, cancellationToken).ConfigureAwait(false);
+            room.RecoverFromRefusal(refusal);
         }
-        catch (DoozerException refusal) when (refusal.IsFull)
-        {
-            if (await TryRepeatAsync(doozer, publication, batch, cancellationToken).ConfigureAwait(false) is { } result)
-            {
-                return result;
-            }
 
-            throw;
-        }
+        return WriteLoop.CommitAsync(doozer, [new Publication(publication), room], CancellationToken.None);
     }
 
-    /// <summary>Repeats a refused publication as a handler's. Returns null if the refusal stands, without the batch.</summary>
-    public static async Task<TransactionResult?> TryRepeatAsync(
-        IDoozer doozer, DoozerTransaction publication, string batch, CancellationToken cancellationToken)
+    public override ValueTask PrepareAsync(WriteDraft draft, CancellationToken cancellationToken)
     {
-        try
+        if (_claim == Claim.Made)
         {
-            var transaction = publication with { If = [.. publication.If, new(batch, CompareKind.Exists)] };
-            var result = await doozer.CommitAsync(transaction, null, cancellationToken).ConfigureAwait(false);
-            if (result.Succeeded || (await doozer.StatAsync(batch, default, cancellationToken).ConfigureAwait(false)).Exists)
-            {
-                return result;
-            }
-
-            return null;
+            draft.Require(new(batch, CompareKind.Exists));
         }
-        catch (DoozerException exception) when (exception.Code == DoozerErrorCode.AccessDenied)
+
+        return default;
+    }
+
+    public override bool RecoverFromRefusal(DoozerException refusal)
+    {
+        if (_claim == Claim.NotNeeded && refusal.IsFull)
         {
-            // The batch belongs to a provider that this access token may not read.
-            return null;
+            _claim = Claim.Made;
+            return true;
+        }
+
+        // The batch can belong to a provider that this access token may not read.
+        if (_claim == Claim.Made && refusal.Code == DoozerErrorCode.AccessDenied)
+        {
+            _claim = Claim.Withdrawn;
+            return true;
+        }
+
+        return false;
+    }
+
+    public override async ValueTask<bool> RecoverFromConflictAsync(CancellationToken cancellationToken)
+    {
+        if (_claim != Claim.Made || (await doozer.StatAsync(batch, default, cancellationToken).ConfigureAwait(false)).Exists)
+        {
+            return false;
+        }
+
+        _claim = Claim.Withdrawn;
+        return true;
+    }
+
+    private sealed class Publication(DoozerTransaction transaction) : WritePart
+    {
+        public override ValueTask PrepareAsync(WriteDraft draft, CancellationToken cancellationToken)
+        {
+            Array.ForEach(transaction.If, draft.Require);
+            Array.ForEach(transaction.Then, draft.AddStreamWrite);
+            return default;
         }
     }
 }

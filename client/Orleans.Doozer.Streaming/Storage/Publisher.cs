@@ -46,13 +46,9 @@ internal sealed class Publisher(IDoozer doozer, TimeProvider time) : IDisposable
         }
         catch (DoozerException refusal) when (refusal.IsFull && cause is not null)
         {
-            var publication = new DoozerTransaction([condition], [append], []);
-            if (await HandlerRoom.TryRepeatAsync(doozer, publication, cause, default).ConfigureAwait(false) is { } result)
-            {
-                return result.Succeeded ? result.Revision : null;
-            }
-
-            throw;
+            var result = await HandlerRoom.PublishAsync(doozer, new([condition], [append], []), cause, refusal)
+                .ConfigureAwait(false);
+            return result.Succeeded ? result.Revision : null;
         }
     }
 

@@ -30,24 +30,16 @@ internal sealed partial class StreamEncryption(StreamStore store, ILogger logger
 
     private string Path => store.Files.EncryptionMarker;
 
-    /// <summary>Repeats a write while it reports a provider whose file has changed since its batches were encoded.</summary>
+    /// <summary>Counts a write that has failed because the file has changed since its batches were encoded.</summary>
     /// <exception cref="DoozerUnavailableException">The file keeps changing.</exception>
-    public static async Task<T> RetryAsync<T>(Func<Task<(T Result, StreamEncryption? Changed)>> write)
+    public void CountChange(ref int tries)
     {
-        for (var tries = 1; ; tries++)
+        tries++;
+        if (tries == MaxTries)
         {
-            var (result, changed) = await write().ConfigureAwait(false);
-            if (changed is null)
-            {
-                return result;
-            }
-
-            if (tries == MaxTries)
-            {
-                throw new DoozerUnavailableException(
-                    $"the events were not published: {changed.Path} keeps changing; give all silos the same encryption settings, "
-                    + "and try again");
-            }
+            throw new DoozerUnavailableException(
+                $"the events were not published: {Path} keeps changing; give all silos the same encryption settings, and try "
+                + "again");
         }
     }
 

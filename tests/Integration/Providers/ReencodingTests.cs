@@ -104,21 +104,17 @@ public sealed class ReencodingTests(SingleNode shared) : IClassFixture<SingleNod
         var files = NewFiles();
         var state = new GrainState<Cart>(CartOf(1));
         await Storage(files, Plain).WriteStateAsync(Name, Grain, state);
-        var path = files.Of(Grain, Name);
         var attempts = 0;
 
-        await Assert.ThrowsAsync<InconsistentStateException>(() =>
-            new StateWriter(shared.Client, Codecs[0], false).WriteAsync(new(path, Grain, Name), state, WriteLateAsync, default));
+        await Assert.ThrowsAsync<InconsistentStateException>(() => DeleteLateAsync(files, state, InterfereAsync));
 
-        async Task<TransactionResult> WriteLateAsync(Revision expected, bool encrypt)
+        async Task InterfereAsync()
         {
             attempts++;
             if (attempts <= 2)
             {
                 await ReencodeAsync(files, Encrypted, isDeclared: attempts == 1);
             }
-
-            return await shared.Client.If(path).IsAt(expected).Delete(path).CommitAsync();
         }
     }
 
@@ -145,19 +141,16 @@ public sealed class ReencodingTests(SingleNode shared) : IClassFixture<SingleNod
         var files = NewFiles();
         var state = new GrainState<Cart>(CartOf(1));
         await Storage(files, Plain).WriteStateAsync(Name, Grain, state);
-        var path = files.Of(Grain, Name);
         var attempts = 0;
 
-        await Assert.ThrowsAsync<InconsistentStateException>(() =>
-            new StateWriter(shared.Client, Codecs[0], false).WriteAsync(new(path, Grain, Name), state, WriteLateAsync, default));
+        await Assert.ThrowsAsync<InconsistentStateException>(() => DeleteLateAsync(files, state, InterfereAsync));
 
         Assert.Equal(5, attempts);
 
-        async Task<TransactionResult> WriteLateAsync(Revision expected, bool encrypt)
+        async Task InterfereAsync()
         {
             attempts++;
             await ReencodeAsync(files, Encrypted, isDeclared: true);
-            return await shared.Client.If(path).IsAt(expected).Delete(path).CommitAsync();
         }
     }
 
@@ -289,6 +282,22 @@ public sealed class ReencodingTests(SingleNode shared) : IClassFixture<SingleNod
             Basis = value;
             Encoding = encoding;
             IsCurrent = true;
+        }
+    }
+
+    private Task<TransactionResult> DeleteLateAsync(StateFiles files, IGrainState<Cart> state, Func<Task> beforeEachAttempt)
+    {
+        var path = files.Of(Grain, Name);
+        var etag = new EtagPart(shared.Client, Codecs[0], new(path, Grain, Name), IssuedEtags.Describe(state), encrypts: false);
+        return WriteLoop.CommitAsync(shared.Client, [etag, new LateDeletion(path, beforeEachAttempt)], default);
+    }
+
+    private sealed class LateDeletion(string path, Func<Task> before) : WritePart
+    {
+        public override async ValueTask PrepareAsync(WriteDraft draft, CancellationToken cancellationToken)
+        {
+            await before();
+            draft.AddStorageWrite(new(WriteKind.Delete, path));
         }
     }
 }

@@ -12,7 +12,7 @@ public sealed class TombstoneLeaseTests
     public TombstoneLeaseTests()
     {
         _store.HasExpiringFiles = false;
-        _tombstones = new(_store.Client, "owner", _time);
+        _tombstones = new("owner", _time);
     }
 
     [Fact]
@@ -77,7 +77,7 @@ public sealed class TombstoneLeaseTests
 
     private async Task<LeaseId> ClearAsync(NameRecord? names = null)
     {
-        await _tombstones.ClearAsync("/state", new(5), names, CancellationToken.None);
+        await WriteLoop.CommitAsync(_store.Client, [_tombstones.CreatePart("/state", () => names)], CancellationToken.None);
         return _store.Commits[^1].Then[^1].Lease;
     }
 }

@@ -98,7 +98,10 @@ internal sealed class ChainApplication(ChainWorld world, ChainGraph graph)
         var cause = world.Bug == ChainBug.HandlerCountsAsPublisher ? null : item.Batch;
         foreach (var output in role.Outputs)
         {
-            await HandlerRoom.CommitAsync(world.Client, new([], [CreateAppend(output, due: null)], []), cause, default);
+            var publication = new DoozerTransaction([], [CreateAppend(output, due: null)], []);
+            await (cause is null
+                ? world.Client.CommitAsync(publication)
+                : HandlerRoom.PublishAsync(world.Client, publication, cause, refusal: null));
         }
 
         world.OnReceived(role, number);

@@ -79,7 +79,7 @@ public sealed class CommitTests(CommitFixture fixture) : IClassFixture<CommitFix
             "state without JSON" => StepWithTextAsync(grain, Box.Unserializable),
             "large batch" => grain.StepAsync(item: EventOf(1 << 20)),
             "large state and batch" => StepWithTextAsync(grain, Random.Shared.GetHexString(900_000), EventOf(700_000)),
-            "too many streams" => PublishToStreamsAsync(grain, JointWrite.MaxBatches + 1),
+            "too many streams" => PublishToStreamsAsync(grain, EventsPart.MaxBatches + 1),
             "concurrent read" => Task.WhenAll(((StateGrain)grain).State.ReadStateAsync(), grain.StepAsync()),
             "null event" => grain.CommitAsync(commit => commit.Publish(grain.Stream(), null!)),
             "plain publication" => grain.CommitAsync(commit =>
@@ -95,9 +95,9 @@ public sealed class CommitTests(CommitFixture fixture) : IClassFixture<CommitFix
     {
         var key = _key + new string('k', 400);
 
-        await _application.RunAsync<NamedStateGrain>(key, grain => PublishToStreamsAsync(grain, JointWrite.MaxBatches));
+        await _application.RunAsync<NamedStateGrain>(key, grain => PublishToStreamsAsync(grain, EventsPart.MaxBatches));
 
-        Assert.Contains(Scripts.Sent, sent => sent.Then.Length == JointWrite.MaxBatches + 2);
+        Assert.Contains(Scripts.Sent, sent => sent.Then.Length == EventsPart.MaxBatches + 2);
         await _application.ExpectAsync<NamedStateGrain>(key, 1, 0);
     }
 
@@ -193,7 +193,7 @@ public sealed class CommitTests(CommitFixture fixture) : IClassFixture<CommitFix
     [InlineData(true)]
     public async Task Commits_MoreAtOnceThanATransactionHolds_AllSucceedInOrder(bool isOneTurn)
     {
-        var numbers = Enumerable.Range(1, 2 * JointWrite.MaxBatches).ToList();
+        var numbers = Enumerable.Range(1, 2 * EventsPart.MaxBatches).ToList();
 
         if (isOneTurn)
         {

@@ -219,8 +219,10 @@ internal sealed class ViewWorld
         }
 
         await StepAsync();
-        var transaction = KeyedWrite.AddFences(
-            new([new(state.Path, CompareKind.At, expected)], WritesOf(grain, value), []), fences);
+        var transaction = new DoozerTransaction(
+            [new(state.Path, CompareKind.At, expected), .. fences],
+            [.. fences.Select(static fence => new DoozerWrite(WriteKind.Set, fence.Path)), .. WritesOf(grain, value)],
+            []);
         _store.Commit(Bug == ViewBug.FenceHasNoCondition ? transaction with { If = [transaction.If[0]] } : transaction);
         Assert.True(StatesOf(_store.View).Count(each => each.Value == value) <= 1, "a value is duplicated");
 

@@ -14,9 +14,8 @@ internal interface IJointState
 /// <summary>The further changes of one write.</summary>
 internal interface IJointWrite
 {
-    /// <summary>Commits the changes, followed by those of the state. It can be called again until it succeeds.</summary>
-    /// <returns>The result, which is unsuccessful only if the state's own condition may be the cause.</returns>
-    Task<TransactionResult> CommitAsync(IDoozer doozer, DoozerTransaction state, CancellationToken cancellationToken);
+    /// <summary>Adds the parts that commit the changes.</summary>
+    void AddParts(IDoozer doozer, List<WritePart> parts);
 
     /// <summary>Reports, on any thread, that the write has failed or has an unknown outcome.</summary>
     void OnFailed(Exception failure);

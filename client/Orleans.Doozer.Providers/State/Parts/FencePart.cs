@@ -1,0 +1,84 @@
+namespace Orleans.Doozer;
+
+/// <summary>Checks the values of a state's unique keys, and writes the fence of each value that the state takes.</summary>
+/// <param name="doozer">The store.</param>
+/// <param name="etag">Has the state, and the revision that the write replaces.</param>
+/// <param name="holder">Has the caller's ETag.</param>
+/// <param name="values">The keys and their values.</param>
+/// <param name="activation">The activation that has the state in memory, if it is known.</param>
+internal sealed class FencePart(
+    IDoozer doozer, EtagPart etag, object holder, List<(UniqueKey Key, string? Value)> values, IGrainContext? activation)
+    : WritePart
+{
+    // Each repetition follows another grain's successful write of the same fence.
+    private const int MaxChecks = 100;
+
+    private readonly List<DoozerCompare> _fences = [];
+    private int _conflicts;
+
+    public override async ValueTask PrepareAsync(WriteDraft draft, CancellationToken cancellationToken)
+    {
+        _fences.Clear();
+        try
+        {
+            foreach (var (key, value) in values)
+            {
+                if (value is null || !key.MayTake(holder, etag.Expected, value))
+                {
+                    continue;
+                }
+
+                var table = await key.View.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+                if (key.Decide(table, etag.State, etag.Expected, value) is { } fence)
+                {
+                    _fences.Add(fence);
+                }
+            }
+        }
+        catch
+        {
+            Deactivate();
+            throw;
+        }
+
+        _fences.ForEach(draft.Require);
+        for (var index = _fences.Count - 1; index >= 0; index--)
+        {
+            draft.AddStorageWrite(new(WriteKind.Set, _fences[index].Path));
+        }
+    }
+
+    public override async ValueTask<bool> RecoverFromConflictAsync(CancellationToken cancellationToken)
+    {
+        if (!await _fences.ToAsyncEnumerable().AnyAsync(HasMovedAsync, cancellationToken).ConfigureAwait(false))
+        {
+            return false;
+        }
+
+        _conflicts++;
+        if (_conflicts == MaxChecks)
+        {
+            Deactivate();
+            throw new DoozerUnavailableException(
+                $"the state '{etag.State.Name}' of grain {etag.State.Grain} was not written, because other grains took unique keys "
+                + $"during each of {MaxChecks} checks; try again later");
+        }
+
+        return true;
+    }
+
+    public override void OnCommitted(Revision revision)
+    {
+        foreach (var (key, value) in values)
+        {
+            key.Remember(holder, revision, value);
+        }
+    }
+
+    // A grain that catches the refusal would otherwise keep serving the refused value, and save it with its next write.
+    private void Deactivate() =>
+        activation?.Deactivate(new(DeactivationReasonCode.ApplicationError, "A unique key has refused a write of its state."));
+
+    private async ValueTask<bool> HasMovedAsync(DoozerCompare fence, CancellationToken cancellationToken) =>
+        (await doozer.StatAsync(fence.Path, default, cancellationToken).ConfigureAwait(false)).Revision > fence.Revision;
+}
