@@ -19,6 +19,12 @@ internal sealed class AgeFilter(long cutoffMs, bool isForced)
 
     internal bool Selects(SnapshotFile file)
     {
+        // A storage's record is no data, and is rewritten only when a class or a setting changes.
+        if (!isForced && OrleansFiles.IsStorageRecord(file.Path))
+        {
+            return false;
+        }
+
         if (file.TimeMs == 0)
         {
             _undated++;

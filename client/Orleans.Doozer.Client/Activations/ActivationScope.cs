@@ -54,8 +54,7 @@ internal sealed partial class ActivationScope
     }
 
     /// <summary>Deactivates the grain after its current call.</summary>
-    public void Deactivate(string reason, Exception? cause = null) =>
-        _context.Deactivate(new(DeactivationReasonCode.ApplicationError, cause, reason));
+    public void Deactivate(string reason) => _context.DeactivateAfterFailure(reason);
 
     /// <summary>
     /// Cancels a lock's token, releases the lock, and waits until it is free. A stopping silo waits only for the release
@@ -88,7 +87,7 @@ internal sealed partial class ActivationScope
         {
             // A grain that continued would miss changes without knowing it.
             LogFailed(exception, description, _context.GrainId);
-            Deactivate($"The {description} failed.", exception);
+            Deactivate($"The {description} failed.");
         }
         finally
         {

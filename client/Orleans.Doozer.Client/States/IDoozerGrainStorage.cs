@@ -9,8 +9,8 @@ internal interface IDoozerGrainStorage
     /// <summary>Returns the path of a state's file.</summary>
     string PathOf(GrainId grain, string stateName);
 
-    /// <summary>Makes each later write of an activation's state ask for further changes.</summary>
-    void Attach(IGrainContext activation, string stateName, IJointState state);
+    /// <summary>Returns the entry in which the storage looks for the further changes of an activation's state.</summary>
+    GuardedState GetState(StateGuard guard, string stateName);
 
     /// <summary>Determines whether a client certainly uses the cluster and the store of the states.</summary>
     ValueTask<bool> SharesStoreAsync(IDoozer client);

@@ -154,26 +154,28 @@ public static class DoozerProviderExtensions
             var options = provider.GetRequiredService<IOptionsMonitor<DoozerGrainStorageOptions>>().Get(name);
             return new StorageEncryption(options.Encrypt, options.EncryptionKeys);
         });
-        builder.Services.AddGrainStorage(name, (provider, storage) =>
-        {
-            var options = provider.GetRequiredService<IOptionsMonitor<DoozerGrainStorageOptions>>().Get(storage);
-            var logger = provider.GetRequiredService<ILogger<DoozerGrainStorage>>();
-            return new DoozerGrainStorage(
-                store.GetClient(provider),
-                new(provider.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId, storage),
-                options.GrainStorageSerializer,
-                provider.GetRequiredService<IActivatorProvider>(),
-                DoozerClock.Of(provider))
-            {
-                Joint = new(provider.GetRequiredService<IGrainContextAccessor>()),
-                Messages = provider.GetRequiredService<Serializer>(),
-                Rejections = new(storage, logger, DoozerClock.Of(provider)),
-                Codec = ValueCodec.Create(options.EncryptionKeys),
-                Compress = options.Compress,
-                ReadsBackEveryWrite = provider.GetService<IHostEnvironment>()?.IsDevelopment() == true,
-                Encrypt = options.Encrypt,
-            };
-        });
+        builder.Services.AddGrainStorage(name, (provider, storage) => CreateStorage(provider, storage, store.GetClient(provider)));
         return builder;
+    }
+
+    private static DoozerGrainStorage CreateStorage(IServiceProvider silo, string name, IDoozer doozer)
+    {
+        var options = silo.GetRequiredService<IOptionsMonitor<DoozerGrainStorageOptions>>().Get(name);
+        var logger = silo.GetRequiredService<ILogger<DoozerGrainStorage>>();
+        var files = new StateFiles(silo.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId, name);
+        var codec = ValueCodec.Create(options.EncryptionKeys);
+        var records = new RecordFiles(doozer, files.Root, codec, logger);
+        var serializer = options.GrainStorageSerializer;
+        return new(doozer, files, serializer, silo.GetRequiredService<IActivatorProvider>(), DoozerClock.Of(silo))
+        {
+            Callers = silo.GetRequiredService<IGrainContextAccessor>(),
+            Messages = silo.GetRequiredService<Serializer>(),
+            Rejections = new(name, logger, DoozerClock.Of(silo)),
+            Codec = codec,
+            Compress = options.Compress,
+            ReadsBackEveryWrite = silo.GetService<IHostEnvironment>()?.IsDevelopment() == true,
+            Encrypt = options.Encrypt,
+            Encryption = new(records, options.Encrypt),
+        };
     }
 }

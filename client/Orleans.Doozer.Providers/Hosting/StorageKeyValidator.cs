@@ -24,7 +24,7 @@ internal sealed class StorageKeyValidator(string storage, IOptionsMonitor<Doozer
         {
             true => "encrypts",
             false => "writes plaintext",
-            null => "writes new states in plaintext",
+            null => "is not set to encrypt",
         };
         _log ??= new($"the grain storage '{storage}', which {role}", () => logger, logger.Reported);
         _log.Start(options.EncryptionKeys);

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Serialization;
 using Orleans.Serialization.Serializers;
@@ -12,9 +11,15 @@ internal sealed class DoozerGrainStorage(
     : IGrainStorage, IDoozerGrainStorage
 {
     private readonly StateTombstones _tombstones = new($"cleared state in {files.Root}", time);
-    private readonly ConcurrentDictionary<Type, bool> _readableTypes = [];
 
-    public JointStates Joint { get; init; } = new(accessor: null);
+    /// <summary>Gets the source of the calling activation, or null if no grain calls the storage.</summary>
+    public IGrainContextAccessor? Callers { get; init; }
+
+    /// <summary>Gets the record of the storage's encryption, or null if it keeps none.</summary>
+    public EncryptionRecord? Encryption { get; init; }
+
+    /// <summary>Gets the records of the members' names, or null if the serializer does not depend on those.</summary>
+    public MemberNames? Members { get; init; }
 
     /// <summary>Gets the reporter of the states that exceed a limit or that the serializer rejects.</summary>
     public RejectedStates Rejections { get; init; } = new("", NullLogger.Instance, time);
@@ -30,11 +35,15 @@ internal sealed class DoozerGrainStorage(
     /// <inheritdoc cref="DoozerGrainStorageOptions.Encrypt"/>
     public bool? Encrypt { get; init; } = false;
 
+    /// <summary>Gets <see cref="Encrypt"/>, or true if the storage follows the record of an earlier setting.</summary>
+    public bool? Encrypts => Encryption is { IsFollowed: true } ? true : Encrypt;
+
     /// <summary>Gets whether every write is read back. The first of a type can lack the class that cannot be read.</summary>
     public bool ReadsBackEveryWrite { get; init; }
 
-    /// <summary>Gets the unique keys of this storage's states. The silo adds them before it activates any grain.</summary>
-    public List<UniqueKey> UniqueKeys { get; } = [];
+    public StateChecks Checks { get; } = new();
+
+    public StateSerializer States => field ??= new(serializer, activators, Rejections, Messages);
 
     public IDoozer Doozer => doozer;
 
@@ -71,11 +80,19 @@ internal sealed class DoozerGrainStorage(
     }
 
     /// <summary>Returns the state that a grain would get from some decoded bytes.</summary>
-    public T Deserialize<T>(ReadOnlyMemory<byte> plain) => serializer.Deserialize<T>(plain) ?? New<T>();
+    /// <param name="plain">The bytes.</param>
+    /// <param name="classes">The classes to pass to <see cref="MemberNames.CheckAsync"/> before the state is used, or null.</param>
+    public T Deserialize<T>(ReadOnlyMemory<byte> plain, out HashSet<Type>? classes)
+    {
+        MemberNames.BeginState();
+        var state = States.Deserialize<T>(plain);
+        classes = MemberNames.EndState();
+        return state;
+    }
 
     public string PathOf(GrainId grain, string stateName) => files.Of(grain, stateName);
 
-    public void Attach(IGrainContext activation, string stateName, IJointState state) => Joint.Add(activation, stateName, state);
+    public GuardedState GetState(StateGuard guard, string stateName) => guard.GetState(this, stateName);
 
     public async ValueTask<bool> SharesStoreAsync(IDoozer client)
     {
@@ -112,245 +129,153 @@ internal sealed class DoozerGrainStorage(
     public async Task ReadStateAsync<T>(
         string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
-        var caller = Joint.Caller;
-        var file = await doozer.GetAsync(files.Of(grainId, stateName), default, cancellationToken).ConfigureAwait(false);
+        var state = Locate(stateName, grainId);
+        var guard = FindGuard(grainId);
+        var refusals = guard?.Refusals ?? 0;
+        var file = await doozer.GetAsync(state.Path, default, cancellationToken).ConfigureAwait(false);
         if (file is null || OrleansFiles.IsCleared(file.Path, file.Value.Span))
         {
-            grainState.State = New<T>();
+            grainState.State = States.New<T>();
             IssuedEtags.IssueAfterEmptyRead(grainState, file?.Revision);
             grainState.RecordExists = false;
         }
         else
         {
-            grainState.State = Deserialize<T>(stateName, grainId, file, out var known);
+            var value = Decode<T>(state, file, out var known, out var classes);
+            if (classes is not null)
+            {
+                await CheckMembersAsync(state, classes, "cannot be read", cancellationToken).ConfigureAwait(false);
+            }
+
+            if (Checks.Find(grainId, stateName) is { } checks)
+            {
+                StateChecks.RememberRead(checks, grainId, grainState, file.Revision, value);
+            }
+
+            grainState.State = value;
             IssuedEtags.IssueAfterRead(grainState, file.Revision, known);
-            RememberKeys(stateName, grainId, grainState, file.Revision);
             grainState.RecordExists = true;
         }
 
-        Joint.Find(caller, grainId, stateName)?.OnReplaced();
+        ReportReplaced(guard, stateName, refusals);
     }
 
     public async Task WriteStateAsync<T>(
         string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
-        var plain = Serialize(stateName, grainId, grainState);
+        var guard = FindGuard(grainId);
+        var refusals = guard?.Refusals ?? 0;
+        var checks = Checks.Find(grainId, stateName);
+        var guarded = checks is null ? guard?.FindState(this, stateName) : guard?.GetState(this, stateName);
 
-        // Nothing may be awaited between the serialization and this call, or the changes would not match the state.
-        if (Joint.Find(Joint.Caller, grainId, stateName)?.BeginWrite() is not { } joint)
-        {
-            await StoreAsync(stateName, grainId, grainState, plain, joint: null, cancellationToken).ConfigureAwait(false);
-            return;
-        }
-
+        // Nothing may be awaited between this call and the serialization, or the changes would not match the state.
+        var joint = guarded?.Joint?.BeginWrite();
+        var write = new StateWrite<T>(this, Locate(stateName, grainId), grainState, checks, joint);
+        guard?.OnWriteStarted();
         try
         {
             // The token belongs to a plain write, whose caller must not cancel the commits of others.
-            await StoreAsync(stateName, grainId, grainState, plain, joint, CancellationToken.None).ConfigureAwait(false);
+            await write.RunAsync(joint is null ? cancellationToken : CancellationToken.None).ConfigureAwait(false);
+            guarded?.OnStored(refusals);
         }
-        catch (Exception exception)
+        catch (Exception exception) when (joint is not null)
         {
             joint.OnFailed(exception);
             throw;
+        }
+        catch (Exception) when (write.IsRefused && guarded is not null)
+        {
+            guard!.Refuse(guarded, AccessTo(stateName, grainId, grainState), blocksWrites: false);
+            throw;
+        }
+        finally
+        {
+            guard?.OnWriteEnded();
         }
     }
 
     public async Task ClearStateAsync<T>(
         string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
-        var path = files.Of(grainId, stateName);
-        var caller = Joint.Caller;
-        var etag = CreateEtagPart(new(path, grainId, stateName), grainState);
-        List<WritePart> parts = [etag, _tombstones.CreatePart(path, () => NameRecord.Create(etag.State, Codec, etag.Encrypts))];
+        var state = Locate(stateName, grainId);
+        var guard = FindGuard(grainId);
+        var refusals = guard?.Refusals ?? 0;
+        var etag = await CreateEtagPartAsync(state, IssuedEtags.Describe(grainState), cancellationToken).ConfigureAwait(false);
+        List<WritePart> parts = [etag, _tombstones.CreatePart(state.Path, () => NameRecord.Create(state, Codec, etag.Encrypts))];
         var cleared = await WriteLoop.CommitAsync(doozer, parts, cancellationToken).ConfigureAwait(false);
         IssuedEtags.IssueAfterClear(grainState, cleared.Revision, etag.Encrypts);
-        grainState.State = New<T>();
+        grainState.State = States.New<T>();
         grainState.RecordExists = false;
-        Joint.Find(caller, grainId, stateName)?.OnReplaced();
+        ReportReplaced(guard, stateName, refusals);
     }
 
-    private EtagPart CreateEtagPart<T>(StoredState state, IGrainState<T> holder) =>
-        new(doozer, Codec, state, IssuedEtags.Describe(holder), Encrypt);
-
-    private async Task StoreAsync<T>(
-        string stateName,
-        GrainId grainId,
-        IGrainState<T> grainState,
-        ReadOnlyMemory<byte> plain,
-        IJointWrite? joint,
-        CancellationToken cancellationToken)
+    /// <summary>Returns the first part of a write, once the storage knows whether it encrypts.</summary>
+    public async ValueTask<EtagPart> CreateEtagPartAsync(StoredState state, HeldEtag held, CancellationToken cancellationToken)
     {
-        var etag = CreateEtagPart(new(files.Of(grainId, stateName), grainId, stateName), grainState);
-        var value = new ValuePart(etag, Codec, plain, ShouldCompress);
-        var names = new NameRecordPart(etag, Codec);
-        List<WritePart> parts = [etag, value, names];
-        if (CreateFencePart(etag, grainState) is { } fences)
+        if (Encryption is not null)
         {
-            parts.Add(fences);
+            await Encryption.SynchronizeAsync(cancellationToken).ConfigureAwait(false);
         }
 
-        try
-        {
-            joint?.AddParts(doozer, parts);
-            var written = await WriteLoop.CommitAsync(doozer, parts, cancellationToken).ConfigureAwait(false);
-            IssuedEtags.IssueAfterWrite(grainState, written.Revision, value.Known, names.IsRecorded);
-        }
-        catch (ValueCodecException exception)
-        {
-            throw Rejections.Report(grainId, $"The state '{stateName}' of grain {grainId} was not written: {exception.Message}.");
-        }
-        catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LimitExceeded)
-        {
-            // The store's error has the same code for a full store, where the setting is not the cause.
-            var needsCompression = !MayCompress(etag.Encrypts) && value.StoredBytes > StateSize.LimitOf(doozer) / 2;
-            throw Rejections.Report(stateName, grainId, exception, hasEvents: joint is not null, needsCompression);
-        }
-
-        grainState.RecordExists = true;
-        Rejections.WarnIfNearLimit(stateName, grainId, "as stored", value.StoredBytes, StateSize.LimitOf(doozer));
-        if (MayCompress(etag.Encrypts))
-        {
-            Rejections.WarnIfNearLimit(stateName, grainId, "before compression", plain.Length, ValueCodec.MaxBytes);
-        }
+        return new(doozer, Codec, state, held, Encrypts);
     }
 
-    // The values must be those of the serialized state, so nothing may be awaited before this call.
-    private FencePart? CreateFencePart<T>(EtagPart etag, IGrainState<T> grainState)
-    {
-        var grainId = etag.State.Grain!.Value;
-        List<(UniqueKey, string?)>? values = null;
-        foreach (var key in UniqueKeys)
-        {
-            if (key.Covers(grainId, etag.State.Name!))
-            {
-                values ??= [];
-                values.Add((key, key.ValueOf(grainState.State)));
-            }
-        }
-
-        if (values is null)
-        {
-            return null;
-        }
-
-        var activation = Joint.Caller?.GrainId == grainId ? Joint.Caller : null;
-        return new(doozer, etag, grainState, values, activation);
-    }
-
-    private void RememberKeys<T>(string stateName, GrainId grainId, IGrainState<T> grainState, Revision revision)
-    {
-        foreach (var key in UniqueKeys)
-        {
-            if (key.Covers(grainId, stateName))
-            {
-                key.RememberRead(grainState, revision, grainState.State);
-            }
-        }
-    }
-
-    private T Deserialize<T>(string stateName, GrainId grainId, DoozerEntry file, out KnownState known)
+    /// <exception cref="OrleansException">A member of one of the classes has been renamed.</exception>
+    public async Task CheckMembersAsync(
+        StoredState state, HashSet<Type> classes, string failure, CancellationToken cancellationToken)
     {
         try
         {
-            var plain = Codec.Decode(file.Path, file.Value, out var encoding);
+            await Members!.CheckAsync(classes, cancellationToken).ConfigureAwait(false);
+        }
+        catch (RenamedMemberException renamed)
+        {
+            throw Rejections.Report(state.Grain!.Value, $"The {state} {failure}, because {renamed.Message}.");
+        }
+    }
+
+    private StoredState Locate(string stateName, GrainId grain) => new(files.Of(grain, stateName), grain, stateName);
+
+    // The guard belongs to the activation, because the workers of a stateless grain share an ID. An ambient value would not do:
+    // Orleans merges queued writes, and runs them in the context of the first caller.
+    private StateGuard? FindGuard(GrainId grain) =>
+        Callers?.GrainContext is { } caller && caller.GrainId == grain ? StateGuard.Find(caller) : null;
+
+    private StateAccess AccessTo<T>(string stateName, GrainId grain, IGrainState<T> holder) =>
+        new(() => holder.State, cancellationToken => ReadStateAsync(stateName, grain, holder, cancellationToken));
+
+    // The first commit of a state can begin during its read, so the state is looked up only now.
+    private void ReportReplaced(StateGuard? guard, string stateName, int refusals)
+    {
+        if (guard?.FindState(this, stateName) is { } guarded)
+        {
+            guarded.Joint?.OnReplaced();
+            guarded.OnStored(refusals);
+        }
+    }
+
+    private T Decode<T>(StoredState state, DoozerEntry file, out KnownState known, out HashSet<Type>? classes)
+    {
+        ReadOnlyMemory<byte> plain = default;
+        try
+        {
+            plain = Codec.Decode(file.Path, file.Value, out var encoding);
             known = new(plain.Span, encoding);
-            return Deserialize<T>(plain);
+            return Deserialize<T>(plain, out classes);
         }
         catch (ValueCodecException exception)
         {
             throw Rejections.Report(
-                grainId,
-                $"The state '{stateName}' of grain {grainId} cannot be read at revision {file.Revision}: {exception.Message}.");
+                state.Grain!.Value, $"The {state} cannot be read at revision {file.Revision}: {exception.Message}.");
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
-            throw ReportSerializerFailure(
-                grainId,
+            throw States.Report(
+                state,
                 exception,
-                isSecret: Encrypt == true || ValueCodec.IsEncrypted(file.Value.Span),
-                $"The state '{stateName}' of grain {grainId} cannot be read from {file.Path} at revision {file.Revision}",
-                "If a class was renamed or moved, map its stored name with a SerializationBinder, as 'Change a state class' in "
-                    + "the providers reference shows; [Alias] does not apply to JSON. Otherwise, check that the classes match "
-                    + $"the value and have [GenerateSerializer]. If the value is damaged, {StateRepair.Describe(file)}.");
+                isSecret: Encrypts == true || ValueCodec.IsEncrypted(file.Value.Span),
+                $"The {state} cannot be read from {file.Path} at revision {file.Revision}",
+                $"{StateRepair.Describe(file, doozer.Store, States.IsDamaged(plain.Span))}.");
         }
     }
-
-    private ReadOnlyMemory<byte> Serialize<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
-    {
-        ReadOnlyMemory<byte> plain;
-        try
-        {
-            plain = serializer.SerializeToBytes(grainState.State);
-        }
-        catch (Exception exception) when (exception is not OutOfMemoryException)
-        {
-            throw Report(exception, "it cannot be serialized", "Change the state's classes or the storage's serializer.");
-        }
-
-        // Orleans' JSON serializer writes classes that it refuses to read.
-        if (grainState.State?.GetType() is { } type && (ReadsBackEveryWrite || !_readableTypes.ContainsKey(type)))
-        {
-            try
-            {
-                serializer.Deserialize<T>(plain);
-            }
-            catch (Exception exception) when (exception is not OutOfMemoryException)
-            {
-                throw Report(
-                    exception,
-                    "it could not be read again",
-                    $"Give {type} and the classes that it contains [GenerateSerializer], or change the storage's serializer.");
-            }
-
-            _readableTypes.TryAdd(type, true);
-        }
-
-        return plain;
-
-        OrleansException Report(Exception cause, string reason, string remedy) => ReportSerializerFailure(
-            grainId,
-            cause,
-            isSecret: (Encrypt ?? IssuedEtags.Describe(grainState).IsEncrypted) != false,
-            $"The state '{stateName}' of grain {grainId} was not written, because {reason}",
-            remedy);
-    }
-
-    private OrleansException ReportSerializerFailure(
-        GrainId grainId, Exception cause, bool isSecret, string failure, string remedy)
-    {
-        if (isSecret)
-        {
-            return Rejections.Report(
-                grainId, $"{failure}: {cause.GetType().Name} (its message is omitted, because it may quote the state). {remedy}");
-        }
-
-        Rejections.ReportSerializerFailure(grainId, cause);
-        return new($"{failure}: {DescribeCause(cause)}. {remedy}", KeepIfSendable(cause)!);
-    }
-
-    /// <summary>Returns the exception if Orleans can send it with all its causes. Any other would fail the response.</summary>
-    private Exception? KeepIfSendable(Exception cause)
-    {
-        try
-        {
-            if (Messages?.Deserialize<Exception>(Messages.SerializeToArray(cause)) is not null)
-            {
-                return cause;
-            }
-        }
-        catch (Exception exception) when (exception is not OutOfMemoryException)
-        {
-            // The cause is logged, and the caller receives its text.
-        }
-
-        return null;
-    }
-
-    private static string DescribeCause(Exception exception)
-    {
-        var text = $"{exception.GetType().Name}: {exception.Message.TrimEnd('.')}";
-        return exception.InnerException is { } inner ? $"{text} ---> {DescribeCause(inner)}" : text;
-    }
-
-    private T New<T>() => activators.GetActivator<T>().Create();
 }

@@ -22,7 +22,7 @@ internal sealed partial class RejectedStates(string storage, ILogger logger, Tim
     {
         if (StateSize.IsNearLimit(bytes, limit) && _warnings.TryAdd(grain))
         {
-            LogNearLimit(logger, stateName, grain, storage, bytes, form, limit);
+            LogNearLimit(logger, stateName, GrainText.Describe(grain), storage, bytes, form, limit);
         }
     }
 
@@ -36,7 +36,7 @@ internal sealed partial class RejectedStates(string storage, ILogger logger, Tim
         string stateName, GrainId grain, DoozerException rejection, bool hasEvents = false, bool needsCompression = false)
     {
         var failure = hasEvents ? "and its events were not written" : "was not written";
-        var message = $"The state '{stateName}' of grain {grain} {failure}: {rejection.Message}.";
+        var message = $"The {GrainText.Describe(stateName, grain)} {failure}: {rejection.Message}.";
         if (needsCompression && !rejection.IsThrottled)
         {
             message += $" The storage '{storage}' does not compress this state, because it is encrypted or compression is off. "
@@ -62,7 +62,7 @@ internal sealed partial class RejectedStates(string storage, ILogger logger, Tim
     {
         if (_errors.TryAdd(grain))
         {
-            LogSerializerFailed(logger, failure, grain);
+            LogSerializerFailed(logger, failure, GrainText.Describe(grain));
         }
     }
 
@@ -89,12 +89,12 @@ internal sealed partial class RejectedStates(string storage, ILogger logger, Tim
     [LoggerMessage(1, LogLevel.Error, "{Rejection}")]
     private static partial void LogRejected(ILogger logger, string rejection);
 
-    [LoggerMessage(2, LogLevel.Error, "The serializer failed on the state of grain {Grain}")]
-    private static partial void LogSerializerFailed(ILogger logger, Exception failure, GrainId grain);
+    [LoggerMessage(2, LogLevel.Error, "The serializer or a view's function failed on the state of grain {Grain}")]
+    private static partial void LogSerializerFailed(ILogger logger, Exception failure, string grain);
 
     [LoggerMessage(4, LogLevel.Warning,
         "The state '{State}' of grain {Grain} in the storage '{Storage}' has {Bytes} bytes {Form}, and its writes fail above "
         + "{Limit} bytes. Keep it from growing, split it over several grains, or move it to a database or blob storage provider.")]
     private static partial void LogNearLimit(
-        ILogger logger, string state, GrainId grain, string storage, int bytes, string form, int limit);
+        ILogger logger, string state, string grain, string storage, int bytes, string form, int limit);
 }

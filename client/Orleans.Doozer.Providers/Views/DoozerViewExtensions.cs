@@ -9,7 +9,8 @@ namespace Orleans.Hosting;
 public static class DoozerViewExtensions
 {
     /// <summary>Registers a <see cref="StateView{TRow}"/>, which the silo loads in the background when it starts.</summary>
-    /// <typeparam name="TGrain">A concrete grain class. A derived class needs a view of its own.</typeparam>
+    /// <remarks>Both functions also run before each write of a state. If one throws, that write fails.</remarks>
+    /// <typeparam name="TGrain">A concrete grain class. The silo starts only if each derived class has a view too.</typeparam>
     /// <typeparam name="TState">The <c>T</c> of its <c>Grain&lt;T&gt;</c> or <c>IPersistentState&lt;T&gt;</c>.</typeparam>
     /// <typeparam name="TRow">An immutable class that no other view uses.</typeparam>
     /// <param name="builder">The silo.</param>
@@ -22,25 +23,26 @@ public static class DoozerViewExtensions
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(project);
         var subject = $"the view of {typeof(TRow).Name}";
-        var registration = new ViewRegistration($"{typeof(TRow)}", IsUnique: false, services => CreateView<TState>(
-            services,
-            subject,
-            ViewedState.Find<TState>(services, typeof(TGrain), subject),
-            (grain, state) => project(grain, state) is { } row ? (row, key?.Invoke(row)) : default));
+        var registration = new ViewRegistration($"{typeof(TRow)}", typeof(TGrain), IsUnique: false, services =>
+            CreateView<TGrain, TState>(services, subject, uniqueName: null, Project));
         builder.Services.AddSingleton(
             services => new StateView<TRow>(services.GetRequiredService<SiloViews>().Views[registration], key is not null));
         return Add(builder, registration);
+
+        (object?, string?) Project(GrainId grain, TState state) =>
+            project(grain, state) is { } row ? (row, key?.Invoke(row)) : default;
     }
 
     /// <summary>
     /// Makes a write of a state throw <see cref="DuplicateKeyException"/> if it takes a value that another grain of the class has.
     /// </summary>
-    /// <typeparam name="TGrain">A concrete grain class. A derived class needs a key of its own.</typeparam>
+    /// <typeparam name="TGrain">A concrete grain class. The silo starts only if each derived class has as many keys.</typeparam>
     /// <typeparam name="TState">The <c>T</c> of its <c>Grain&lt;T&gt;</c> or <c>IPersistentState&lt;T&gt;</c>.</typeparam>
     /// <param name="builder">The silo. Every silo that has the grain class needs this call.</param>
     /// <param name="name">The key's name, for <see cref="DuplicateKeyException.KeyName"/> and messages.</param>
     /// <param name="getValue">
-    /// Returns a state's value, which is compared ordinally, or null if it has none. It must depend only on the stored members.
+    /// Returns a state's value, which is compared ordinally, or null if it has none. It must depend only on its argument, which
+    /// for a write is a copy from the serialized state. If it throws, that write fails.
     /// </param>
     public static ISiloBuilder AddUniqueKey<TGrain, TState>(this ISiloBuilder builder, string name, Func<TState, string?> getValue)
     {
@@ -48,13 +50,8 @@ public static class DoozerViewExtensions
         ArgumentException.ThrowIfNullOrEmpty(name);
         ArgumentNullException.ThrowIfNull(getValue);
         var subject = $"the unique key '{name}' of {typeof(TGrain).Name}";
-        return Add(builder, new($"{typeof(TGrain)}.{name}", IsUnique: true, services =>
-        {
-            var declared = ViewedState.Find<TState>(services, typeof(TGrain), subject);
-            var view = CreateView<TState>(services, subject, declared, Project);
-            declared.Storage.UniqueKeys.Add(new(name, view, state => state is TState typed ? getValue(typed) : null));
-            return view;
-        }));
+        return Add(builder, new($"{typeof(TGrain)}.{name}", typeof(TGrain), IsUnique: true, services =>
+            CreateView<TGrain, TState>(services, subject, name, Project)));
 
         // The row is the grain, which the health check names.
         (object?, string?) Project(GrainId grain, TState state) => getValue(state) is { } value ? (grain, value) : (null, null);
@@ -65,25 +62,27 @@ public static class DoozerViewExtensions
         if (!builder.Services.Any(static service => service.ServiceType == typeof(SiloViews)))
         {
             builder.Services.AddSingleton<SiloViews>()
-                .AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(static services => services.GetRequiredService<SiloViews>());
+                .AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(static services => services.GetRequiredService<SiloViews>())
+                .AddSingleton<IConfigureGrainContextProvider, ViewedGrainGuards>()
+                .AddHealthChecks().AddCheck<ViewReadinessCheck>(ViewReadinessCheck.Name, tags: ["ready"]);
+            StateGuard.AddFilter(builder.Services);
         }
 
         builder.Services.AddSingleton(registration);
         return builder;
     }
 
-    private static ViewFollower CreateView<TState>(
-        IServiceProvider services, string subject, ViewedState declared, Func<GrainId, TState, (object?, string?)> project)
+    private static ViewFollower CreateView<TGrain, TState>(
+        IServiceProvider services, string subject, string? uniqueName, Func<GrainId, TState, (object?, string?)> project)
     {
-        var (storage, client, source) = declared;
-        var store = new ClientViewStore(client);
-        var rows = new RowProjector(
-            source,
-            store,
-            storage.Codec,
-            plain => storage.Deserialize<TState>(plain)!,
-            (grain, state) => project(grain, (TState)state));
-        return new(subject, source, new(source, store, rows), DoozerClock.Of(services), StartFairlyAsync);
+        var (storage, client, source, gate) = ViewedState.Find<TState>(services, typeof(TGrain), subject);
+        var store = new ClientViewStore(client, gate);
+        var rows = new RowProjector(source, store, storage.Codec, new StorageViewStates<TState>(storage), Project);
+        var view = new ViewFollower(subject, source, new(source, store, rows), DoozerClock.Of(services), StartFairlyAsync);
+        storage.Checks.Add(new(view, Project, uniqueName is null ? null : new(uniqueName, view)));
+        return view;
+
+        (object?, string?) Project(GrainId grain, object? state) => project(grain, (TState)state!);
     }
 
     // A step waits behind the callers that its predecessor has answered, so that their next queries join it.

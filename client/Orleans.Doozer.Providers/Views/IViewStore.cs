@@ -17,12 +17,20 @@ internal interface IViewStore
 }
 
 /// <summary>Reads for a view through the client of its storage.</summary>
-internal sealed class ClientViewStore(DoozerClient client) : IViewStore
+internal sealed class ClientViewStore(DoozerClient client, IGatedStorage? gate) : IViewStore
 {
     private const int PageFiles = 1000;
 
-    public Task<ReadStatus> ReadStatusAsync(CancellationToken cancellationToken) =>
-        client.ReadStatusAsync(DoozerRead.Linearizable, cancellationToken);
+    public async Task<ReadStatus> ReadStatusAsync(CancellationToken cancellationToken)
+    {
+        // A view of an unfinished copy would answer without some of the states.
+        if (gate is not null)
+        {
+            await gate.PassGateAsync(cancellationToken).ConfigureAwait(false);
+        }
+
+        return await client.ReadStatusAsync(DoozerRead.Linearizable, cancellationToken).ConfigureAwait(false);
+    }
 
     public Task<ChangePage> ReadChangesAsync(string glob, Revision from, ReadStatus last, CancellationToken cancellationToken) =>
         client.History.ReadAsync(glob, from, last, cancellationToken);

@@ -4,14 +4,14 @@ namespace Orleans.Doozer;
 /// <param name="source">The states.</param>
 /// <param name="store">Reads the name records.</param>
 /// <param name="codec">Decodes the files.</param>
-/// <param name="deserialize">Returns the state in some decoded bytes.</param>
+/// <param name="states">Deserializes the states.</param>
 /// <param name="project">Returns a state's row and key. A null row omits the state.</param>
 internal sealed class RowProjector(
     StateSource source,
     IViewStore store,
     ValueCodec codec,
-    Func<ReadOnlyMemory<byte>, object> deserialize,
-    Func<GrainId, object, (object? Row, string? Key)> project)
+    IViewStates states,
+    Func<GrainId, object?, (object? Row, string? Key)> project)
 {
     private const string UnknownId = "its grain's ID is unknown, because its name record is missing or cannot be decoded. Give this "
         + "silo the encryption key, or let the grain write its state again while the store has room";
@@ -38,7 +38,12 @@ internal sealed class RowProjector(
             return new(name, Problem: isShortened ? UnknownId : "its path is not that of a grain. Delete the file");
         }
 
-        return source.FindGrain(id) is { } grain ? Project(name, grain, file) : new(name);
+        if (source.FindGrain(id) is not { } grain)
+        {
+            return new(name);
+        }
+
+        return await ProjectAsync(name, grain, file, cancellationToken).ConfigureAwait(false);
     }
 
     private async Task<string?> ReadIdAsync(string path, Revision revision, CancellationToken cancellationToken)
@@ -47,14 +52,16 @@ internal sealed class RowProjector(
         return record is null ? null : new NameRecord(record.Path, record.Value).Read(codec)?.Grain;
     }
 
-    private ViewChange Project(string name, GrainId grain, DoozerEntry file)
+    private async ValueTask<ViewChange> ProjectAsync(
+        string name, GrainId grain, DoozerEntry file, CancellationToken cancellationToken)
     {
-        object? state = null;
+        ReadOnlyMemory<byte> plain = default;
+        object? state;
+        Task membersChecked;
         try
         {
-            state = deserialize(codec.Decode(file.Path, file.Value));
-            var (row, key) = project(grain, state);
-            return new(name, row is null ? null : new(name, key, row, file.Revision));
+            plain = codec.Decode(file.Path, file.Value);
+            (state, membersChecked) = states.Deserialize(plain, cancellationToken);
         }
         catch (ValueCodecException exception)
         {
@@ -62,15 +69,38 @@ internal sealed class RowProjector(
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
-            var failure = state is null
-                ? $"revision {file.Revision} cannot be deserialized: {Describe(exception)}"
-                : $"the function that was registered for it threw {Describe(exception)}";
-            return new(name, Problem: $"{failure}. If a build has changed the state's class, see 'Change a state class' in the "
-                + $"providers reference. Otherwise, {StateRepair.Describe(file)}");
+            var cause = DescribeCause(exception, file);
+            return new(
+                name, Problem: $"revision {file.Revision} cannot be deserialized: {cause}. {states.DescribeRepair(file, plain.Span)}");
         }
 
-        string Describe(Exception cause) => ValueCodec.IsEncrypted(file.Value.Span)
-            ? $"{cause.GetType().Name} (its message is omitted, because it may quote the state)"
-            : $"{cause.GetType().Name}: {cause.Message.TrimEnd('.')}";
+        try
+        {
+            await membersChecked.ConfigureAwait(false);
+        }
+        catch (RenamedMemberException renamed)
+        {
+            return new(name, Problem: renamed.Message);
+        }
+
+        return Project(name, grain, file, state);
     }
+
+    private ViewChange Project(string name, GrainId grain, DoozerEntry file, object? state)
+    {
+        try
+        {
+            var (row, key) = project(grain, state);
+            return new(name, row is null ? null : new(name, key, row, file.Revision));
+        }
+        catch (Exception exception) when (exception is not OutOfMemoryException)
+        {
+            var problem = $"the function that was registered for it threw {DescribeCause(exception, file)}. The state is intact. "
+                + "Make the function accept it, as with ?. for a member that is null, or let its grain write a state that it accepts";
+            return new(name, Problem: problem, IsDecoded: true);
+        }
+    }
+
+    private static string DescribeCause(Exception cause, DoozerEntry file) =>
+        StateRepair.DescribeCause(cause, isSecret: ValueCodec.IsEncrypted(file.Value.Span));
 }

@@ -3,12 +3,6 @@ using Microsoft.Extensions.Logging;
 
 namespace Orleans.Doozer;
 
-/// <summary>A view or a unique key that a silo has registered.</summary>
-/// <param name="Name">The name in metrics, which no other registration may have.</param>
-/// <param name="IsUnique">Whether the view belongs to a unique key.</param>
-/// <param name="Create">Validates the registration, and creates the view.</param>
-internal sealed record ViewRegistration(string Name, bool IsUnique, Func<IServiceProvider, ViewFollower> Create);
-
 /// <summary>Creates a silo's views at its start, keeps them close to the store, and publishes their gauges.</summary>
 internal sealed partial class SiloViews : ILifecycleParticipant<ISiloLifecycle>, IDisposable
 {
@@ -54,14 +48,10 @@ internal sealed partial class SiloViews : ILifecycleParticipant<ISiloLifecycle>,
 
     private static Dictionary<ViewRegistration, ViewFollower> Create(IServiceProvider services, ViewRegistration[] registrations)
     {
-        if (registrations.CountBy(static each => each.Name).FirstOrDefault(static each => each.Value > 1).Key is { } name)
-        {
-            throw new OrleansConfigurationException(
-                $"The silo cannot start, because '{name}' is registered twice. Give each view a row class of its own, and each "
-                + "unique key of a state a name of its own.");
-        }
-
-        return registrations.ToDictionary(static each => each, each => each.Create(services));
+        ViewRegistration.RequireDistinctNames(registrations);
+        var views = registrations.ToDictionary(static each => each, each => each.Create(services));
+        ViewRegistration.RequireSubclasses(registrations, ViewedState.ListGrainClasses(services));
+        return views;
     }
 
     // An embedded store serves only after its silos have started, so the start does not wait for the views.

@@ -31,6 +31,26 @@ internal sealed class StateSource
 
     public Glob Glob { get; }
 
+    /// <summary>
+    /// Gets the grain types whose IDs look like those of this type, as "shop/shelf" does beside "shop", and that have a state of
+    /// the same name in the same storage.
+    /// </summary>
+    public GrainType[] Rivals { get; init; } = [];
+
+    /// <summary>Returns the rival type whose grains can have the same ID as a grain of this type, if there is one.</summary>
+    public GrainType? FindRival(GrainId grain)
+    {
+        foreach (var rival in Rivals)
+        {
+            if (grain.ToString().StartsWith($"{rival}/", StringComparison.Ordinal))
+            {
+                return rival;
+            }
+        }
+
+        return null;
+    }
+
     /// <summary>Returns the name of the grain's directory in a path below the storage's directory.</summary>
     public string NameOf(string path)
     {
@@ -51,6 +71,14 @@ internal sealed class StateSource
     public bool IsStateOf(string path, string id) => OrleansFiles.StateFile(Files.Root, id, StateName) == path;
 
     /// <summary>Returns the grain with an ID, or null if it has another type. Parsing would cut a type that has a slash.</summary>
-    public GrainId? FindGrain(string id) =>
-        id.StartsWith(_idPrefix, StringComparison.Ordinal) ? GrainId.Create(Type, IdSpan.Create(id[_idPrefix.Length..])) : null;
+    public GrainId? FindGrain(string id)
+    {
+        if (!id.StartsWith(_idPrefix, StringComparison.Ordinal))
+        {
+            return null;
+        }
+
+        var grain = GrainId.Create(Type, IdSpan.Create(id[_idPrefix.Length..]));
+        return FindRival(grain) is null ? grain : null;
+    }
 }

@@ -10,38 +10,21 @@ namespace Orleans.Doozer;
 /// A write that takes a value also writes the value's fence, an empty file, on the condition that the fence is not newer than the
 /// view in which the value was free. Of two writes that both found it free, the second therefore fails, and checks again.
 /// </remarks>
-internal sealed class UniqueKey(string name, ViewFollower view, Func<object?, string?> getValue)
+internal sealed class UniqueKey(string name, ViewFollower view)
 {
     // All silos must choose the same fence, so this number and the hash cannot change during a rolling upgrade.
     private const int Fences = 1024;
 
     private readonly ConditionalWeakTable<object, StrongBox<(Revision Revision, string? Value)>> _stored = [];
 
-    public string Name => name;
-
-    public ViewFollower View => view;
-
-    public bool Covers(GrainId grain, string stateName) => view.Source.Type == grain.Type && view.Source.StateName == stateName;
-
-    public string? ValueOf(object? state) => getValue(state);
+    /// <summary>Gets the function that returns a current table. A simulation must control the thread on which it continues.</summary>
+    public Func<CancellationToken, Task<ViewTable>> CatchUpAsync { get; init; } = view.CatchUpAsync;
 
     /// <summary>Records the value that a holder's state has at a revision, so that a write which keeps it needs no check.</summary>
     public void Remember(object holder, Revision revision, string? value) =>
         _stored.GetOrCreateValue(holder).Value = (revision, value);
 
-    /// <summary>Records the value of a state that a holder has read.</summary>
-    public void RememberRead(object holder, Revision revision, object? state)
-    {
-        try
-        {
-            Remember(holder, revision, getValue(state));
-        }
-        catch (Exception exception) when (exception is not OutOfMemoryException)
-        {
-            // The view reports this state. Its grain must still activate, so that it can correct the state.
-            _stored.Remove(holder);
-        }
-    }
+    public void Forget(object holder) => _stored.Remove(holder);
 
     /// <summary>Determines whether a write on top of a revision may give its state a value that it did not have.</summary>
     public bool MayTake(object holder, Revision expected, string value) =>
@@ -53,7 +36,7 @@ internal sealed class UniqueKey(string name, ViewFollower view, Func<object?, st
     /// <param name="expected">The revision that the write requires of the state's file.</param>
     /// <param name="value">The value.</param>
     /// <exception cref="DuplicateKeyException">Another grain has the value.</exception>
-    /// <exception cref="OrleansException">An unreadable state may have the value.</exception>
+    /// <exception cref="OrleansException">A state that cannot be deserialized may have the value.</exception>
     public DoozerCompare? Decide(ViewTable table, StoredState state, Revision expected, string value)
     {
         var own = view.Source.NameOf(state.Path);
@@ -66,16 +49,16 @@ internal sealed class UniqueKey(string name, ViewFollower view, Func<object?, st
         }
 
         // The message omits the value and its owner, because it can reach an end user.
-        var failure = $"The state '{state.Name}' of grain {state.Grain} was not written";
+        var failure = $"The {state} was not written";
         if (owners.Exists(owner => owner.Name != own))
         {
             throw new DuplicateKeyException(name, $"{failure}, because another grain has the same '{name}'. Choose another value.");
         }
 
-        // The write replaces the grain's own state, so that one need not be readable.
-        if (!table.Unreadable.IsEmpty && view.DescribeUnreadable(table.Apply([new(own)])) is { } problem)
+        // The write replaces the grain's own state. One for which only the function threw has no value until its repair takes one.
+        if (table.Undecoded.FirstOrDefault(other => other != own) is { } unknown)
         {
-            throw new OrleansException($"{failure}, because {problem}.");
+            throw new OrleansException($"{failure}, because {view.DescribeUnreadable(table, [unknown])}.");
         }
 
         var fence = OrleansFiles.FenceFile(view.Source.Files.Root, StableHash.ComputeHash(value) % Fences);

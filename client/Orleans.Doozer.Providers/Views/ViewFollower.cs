@@ -19,6 +19,7 @@ internal sealed class ViewFollower(
     private readonly List<Round> _waiting = [];
     private Round? _next;
     private bool _isRunning;
+    private volatile bool _isInFirstLoad = true;
     private long _currentAt = time.GetTimestamp();
 
     public string Subject => subject;
@@ -29,6 +30,9 @@ internal sealed class ViewFollower(
     public ViewTable Table => loader.Table;
 
     public bool IsLoaded => loader.IsLoaded;
+
+    /// <summary>Gets whether the view has neither been complete nor been refused yet. An outage is no refusal.</summary>
+    public bool IsInFirstLoad => _isInFirstLoad;
 
     /// <summary>Gets the time since the view was last known to be current, or else since its creation.</summary>
     public TimeSpan Lag => time.GetElapsedTime(Volatile.Read(ref _currentAt));
@@ -55,17 +59,16 @@ internal sealed class ViewFollower(
     }
 
     /// <summary>Describes the first states that cannot be read, each with its remedy. Returns null if there are none.</summary>
-    public string? DescribeUnreadable(ViewTable table, int limit = 1)
-    {
-        if (table.Unreadable.IsEmpty)
-        {
-            return null;
-        }
+    public string? DescribeUnreadable(ViewTable table, int limit = 1) =>
+        table.Unreadable.IsEmpty ? null : DescribeUnreadable(table, [.. table.Unreadable.Keys.Take(limit)]);
 
-        var named = table.Unreadable.Take(limit).Select(
-            state => $"the state of grain {OrleansFiles.Unescape(state.Key)} at {source.PathOf(state.Key)}: {state.Value}");
+    /// <summary>Describes some states that cannot be read, and counts all.</summary>
+    public string DescribeUnreadable(ViewTable table, string[] names)
+    {
+        var named = names.Select(name => $"the state of grain {TerminalText.EscapeLine(OrleansFiles.Unescape(name))} at "
+            + $"{source.PathOf(name)}: {table.Unreadable[name]}");
         var text = $"{subject} cannot read {string.Join(". Nor can it read ", named)}";
-        return table.Unreadable.Count > limit ? $"{text}. In total, {table.Unreadable.Count} states cannot be read" : text;
+        return table.Unreadable.Count > names.Length ? $"{text}. In total, {table.Unreadable.Count} states cannot be read" : text;
     }
 
     // The source has no timer to release, and a step may still use its token.
@@ -89,6 +92,7 @@ internal sealed class ViewFollower(
             if (await loader.StepAsync(_disposed.Token).ConfigureAwait(false) is { } table)
             {
                 Volatile.Write(ref _currentAt, started);
+                _isInFirstLoad = false;
                 _waiting.ForEach(round => round.TrySetResult(table));
             }
             else
@@ -98,6 +102,11 @@ internal sealed class ViewFollower(
         }
         catch (Exception exception)
         {
+            if (exception is not DoozerUnavailableException)
+            {
+                _isInFirstLoad = false;
+            }
+
             // The next caller starts another attempt.
             _waiting.ForEach(round => round.Fail(exception));
         }

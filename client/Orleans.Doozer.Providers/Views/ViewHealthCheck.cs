@@ -30,7 +30,7 @@ internal sealed class ViewHealthCheck(SiloViews? silo) : IHealthCheck
         {
             table = await view.CatchUpAsync(cancellationToken).ConfigureAwait(false);
         }
-        catch (DoozerException exception)
+        catch (Exception exception) when (exception is DoozerException or OrleansException)
         {
             return HealthCheckResult.Degraded($"{view.Subject} has {view.Table.Entries.Count} rows, and lags by "
                 + $"{(long)view.Lag.TotalSeconds} s: {exception.Message}");
@@ -50,7 +50,8 @@ internal sealed class ViewHealthCheck(SiloViews? silo) : IHealthCheck
             return null;
         }
 
-        var pairs = duplicates.Take(NamedProblems).Select(static pair => $"{pair.First.Row} and {pair.Other.Row}");
+        var pairs = duplicates.Take(NamedProblems)
+            .Select(static pair => TerminalText.EscapeLine($"{pair.First.Row} and {pair.Other.Row}"));
         var more = duplicates.Count > NamedProblems ? $", and {duplicates.Count - NamedProblems} more pairs" : "";
         return $"{view.Subject} has the same value in the grains {string.Join(", ", pairs)}{more}. "
             + "Change or clear one of each pair";

@@ -110,18 +110,20 @@ internal sealed class ViewLoader(StateSource source, IViewStore store, RowProjec
     }
 
     // An encryption key or a name record can arrive without a change to the state. One unreadable state fails all queries, so
-    // the others can wait for it.
+    // the others can wait for it. Those that were not deserialized come first, because they also block the unique keys.
     private async Task RetryUnreadableAsync(CancellationToken cancellationToken)
     {
         for (var count = 1; !_table.Unreadable.IsEmpty; count = ConcurrentReads)
         {
-            var names = _table.Unreadable.Keys.Take(count).ToList();
+            var names = ListWorst().Take(count).ToList();
             await ReadAgainAsync(names, cancellationToken).ConfigureAwait(false);
-            if (names.Exists(_table.Unreadable.ContainsKey))
+            if (ListWorst().Take(count).Intersect(names).Any())
             {
                 return;
             }
         }
+
+        IEnumerable<string> ListWorst() => _table.Undecoded.IsEmpty ? _table.Unreadable.Keys : _table.Undecoded;
     }
 
     private async Task LoadPageAsync(CancellationToken cancellationToken)

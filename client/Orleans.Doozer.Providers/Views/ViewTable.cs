@@ -10,7 +10,11 @@ namespace Orleans.Doozer;
 internal sealed record ViewEntry(string Name, string? Key, object Row, Revision Revision);
 
 /// <summary>What a grain's state has become: a row, a state that cannot be read, or neither.</summary>
-internal readonly record struct ViewChange(string Name, ViewEntry? Entry = null, string? Problem = null);
+/// <param name="Name">The name of the grain's directory.</param>
+/// <param name="Entry">The row.</param>
+/// <param name="Problem">The reason why the state cannot be read, with its remedy.</param>
+/// <param name="IsDecoded">Whether the state was deserialized, so that only the application's function is the problem.</param>
+internal readonly record struct ViewChange(string Name, ViewEntry? Entry = null, string? Problem = null, bool IsDecoded = false);
 
 /// <summary>The rows of a view. The table is immutable, so queries need no lock, and never delay its updates.</summary>
 internal sealed record ViewTable
@@ -36,6 +40,9 @@ internal sealed record ViewTable
     public ImmutableSortedDictionary<string, string> Unreadable { get; private init; } =
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
 
+    /// <summary>Gets the names of the unreadable states that could not even be deserialized, and so may hold any value.</summary>
+    public ImmutableSortedSet<string> Undecoded { get; private init; } = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
+
     private ImmutableSortedSet<ViewEntry> ByKey { get; init; } = ImmutableSortedSet.Create<ViewEntry>(KeyOrder);
 
     /// <summary>Returns the table after some changes, in their order.</summary>
@@ -49,7 +56,8 @@ internal sealed record ViewTable
         var entries = Entries.ToBuilder();
         var byKey = ByKey.ToBuilder();
         var unreadable = Unreadable.ToBuilder();
-        foreach (var (name, entry, problem) in changes)
+        var undecoded = Undecoded;
+        foreach (var (name, entry, problem, isDecoded) in changes)
         {
             if (entries.TryGetValue(entry ?? Probe(name, key: null), out var old))
             {
@@ -72,9 +80,17 @@ internal sealed record ViewTable
             {
                 unreadable.Add(name, problem);
             }
+
+            undecoded = problem is null || isDecoded ? undecoded.Remove(name) : undecoded.Add(name);
         }
 
-        return this with { Entries = entries.ToImmutable(), ByKey = byKey.ToImmutable(), Unreadable = unreadable.ToImmutable() };
+        return this with
+        {
+            Entries = entries.ToImmutable(),
+            ByKey = byKey.ToImmutable(),
+            Unreadable = unreadable.ToImmutable(),
+            Undecoded = undecoded,
+        };
     }
 
     /// <summary>Enumerates the rows that have a key, in the order of their names.</summary>

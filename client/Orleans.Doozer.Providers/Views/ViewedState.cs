@@ -1,19 +1,21 @@
-using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 using Orleans.Metadata;
 using Orleans.Storage;
 
 namespace Orleans.Doozer;
 
 /// <summary>
-/// The state that a grain class declares. Its names come from the class, because a misspelled one would give an empty view and
-/// no error.
+/// The state that a view reads. Its names come from the grain class, because a misspelled one would give an empty view and no
+/// error.
 /// </summary>
-internal sealed record ViewedState(DoozerGrainStorage Storage, DoozerClient Client, StateSource Source)
+/// <param name="Storage">The state's storage.</param>
+/// <param name="Client">The client of that storage.</param>
+/// <param name="Source">The state's files.</param>
+/// <param name="Gate">The storage through which the grains reach the other, if there is one.</param>
+internal sealed record ViewedState(DoozerGrainStorage Storage, DoozerClient Client, StateSource Source, IGatedStorage? Gate)
 {
-    // Orleans stores the state of every Grain<T> under this name.
-    private const string InheritedName = "state";
-
     /// <exception cref="OrleansConfigurationException">The class has no such state that a view can read.</exception>
     public static ViewedState Find<TState>(IServiceProvider services, Type grain, string subject)
     {
@@ -22,44 +24,48 @@ internal sealed record ViewedState(DoozerGrainStorage Storage, DoozerClient Clie
             throw Refuse("it is an interface, is abstract or generic, or is no grain. Name a concrete grain class");
         }
 
-        var injected = ListInjected<TState>(grain).Distinct().ToList();
-        var isInherited = grain.IsAssignableTo(typeof(Grain<TState>));
-        var count = injected.Count + (isInherited ? 1 : 0);
-        if (count != 1)
+        var states = StateDeclaration.List(grain).Where(static state => state.Class == typeof(TState)).ToList();
+        if (states is not [var declared])
         {
-            throw Refuse($"it has {count} states of the type {typeof(TState)}. It needs exactly one, as Grain<T> or as an "
+            throw Refuse($"it has {states.Count} states of the type {typeof(TState)}. It needs exactly one, as Grain<T> or as an "
                 + "IPersistentState<T> in its constructor. Event logs and transactional states are not supported");
         }
 
-        if (!isInherited && !IsBuiltIn(services.GetRequiredService<IPersistentStateFactory>()))
+        if (declared.IsInjected && !IsBuiltIn(services.GetRequiredService<IPersistentStateFactory>()))
         {
             throw Refuse("a custom IPersistentStateFactory may store its state elsewhere. Remove that factory");
         }
 
-        var (name, storageName) = isInherited
-            ? (InheritedName, grain.GetCustomAttribute<Providers.StorageProviderAttribute>(inherit: true)?.ProviderName)
-            : injected[0];
-        var storage = string.IsNullOrWhiteSpace(storageName)
-            ? services.GetService<IGrainStorage>()
-            : services.GetKeyedService<IGrainStorage>(storageName);
-        if (storage is not DoozerGrainStorage { Doozer: DoozerClient client } own)
+        var storage = declared.FindStorage(services);
+        var gate = storage as IGatedStorage;
+        if ((gate?.Inner ?? storage) is not DoozerGrainStorage { Doozer: DoozerClient client } own)
         {
-            throw Refuse($"its storage '{storageName ?? "Default"}' is missing or is not Doozer's. Add it with "
+            throw Refuse($"its storage '{declared.StorageName ?? "Default"}' is missing or is not Doozer's. Add it with "
                 + "AddDoozerGrainStorage, and decorate neither it nor its IDoozer");
         }
 
-        return new(own, client, new(own.Files, services.GetRequiredService<GrainTypeResolver>().GetGrainType(grain), name));
+        var type = services.GetRequiredService<GrainTypeResolver>().GetGrainType(grain);
+        var source = new StateSource(own.Files, type, declared.Name) { Rivals = [.. ListRivals(services, type, declared, storage)] };
+        return new(own, client, source, gate);
 
         OrleansConfigurationException Refuse(string cause) =>
             new($"The silo cannot start, because {subject} cannot use the class {grain}: {cause}.");
     }
 
-    private static IEnumerable<(string Name, string? Storage)> ListInjected<TState>(Type grain) =>
-        from constructor in grain.GetConstructors()
-        from parameter in constructor.GetParameters()
-        where parameter.ParameterType == typeof(IPersistentState<TState>)
-        from declared in parameter.GetCustomAttributes<PersistentStateAttribute>()
-        select (string.IsNullOrEmpty(declared.StateName) ? parameter.Name! : declared.StateName, (string?)declared.StorageName);
+    public static IEnumerable<Type> ListGrainClasses(IServiceProvider services) =>
+        services.GetRequiredService<IOptions<GrainTypeOptions>>().Value.Classes;
+
+    private static IEnumerable<GrainType> ListRivals(
+        IServiceProvider services, GrainType type, StateDeclaration declared, IGrainStorage? storage)
+    {
+        var resolver = services.GetRequiredService<GrainTypeResolver>();
+        return
+            from grain in ListGrainClasses(services)
+            let other = resolver.GetGrainType(grain)
+            where $"{other}".StartsWith($"{type}/", StringComparison.Ordinal)
+            where StateDeclaration.List(grain).Any(state => state.Name == declared.Name && state.FindStorage(services) == storage)
+            select other;
+    }
 
     // The Streaming package wraps Orleans' factory.
     private static bool IsBuiltIn(IPersistentStateFactory factory) =>

@@ -34,16 +34,18 @@ internal sealed class DeclaredStateFactory : IPersistentStateFactory, IUnchanged
                 + "state from [PersistentState], without a wrapper or a custom IPersistentStateFactory.");
         }
 
-        return declared.Committer ??=
-            new(declared.Activation, declared.FindStorage(), declared.Options.StateName, state as IGrainMigrationParticipant);
+        return declared.Committer ??= new(declared.Activation, declared.FindStorage(), declared.Options.StateName, AccessTo(state));
     }
 
     public IPersistentState<TState> Create<TState>(IGrainContext context, IPersistentStateConfiguration config)
     {
+        StateGuard.AddTo(context);
         var state = _orleans.Create<TState>(context, config);
         Declarations.Add(state, new(context, config));
         return state;
     }
+
+    private static StateAccess AccessTo<T>(IPersistentState<T> state) => new(() => state.State, state.ReadStateAsync);
 
     private sealed record Declaration(IGrainContext Activation, IPersistentStateConfiguration Options)
     {

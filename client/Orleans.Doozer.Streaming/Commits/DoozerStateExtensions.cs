@@ -16,8 +16,8 @@ public static class DoozerStateExtensions
     /// <param name="state">A state in a Doozer grain storage.</param>
     /// <param name="change">Changes the state, and calls <c>commit.Publish</c>. Change the state nowhere else,
     /// because another write could save that change without its events.</param>
-    /// <remarks>After a failure, including an exception of the callback, the grain is deactivated, and this activation cannot
-    /// write the state again.</remarks>
+    /// <remarks>After a failure, including an exception of the callback, the grain gets its stored state back when the current
+    /// call ends. To write the state again in that call, read it first.</remarks>
     /// <exception cref="InvalidOperationException">The storage or a stream's provider is not Doozer's.</exception>
     public static Task WriteStateAsync<T>(this IPersistentState<T> state, Action<StateCommit> change)
     {

@@ -22,13 +22,16 @@ public abstract class PublishingGrain<TState> : Grain<TState>
     /// <summary>Initializes a grain that Orleans activates.</summary>
     protected PublishingGrain()
     {
-        var guard = new MigrationGuard(this);
-        GrainContext.ObservableLifecycle.AddMigrationParticipant(guard);
-        GrainContext.ObservableLifecycle.Subscribe<MigrationGuard>(GrainLifecycleStage.SetupState + 1, guard.ReloadAsync);
+        var arrival = new FailedCommitArrival(this);
+        GrainContext.ObservableLifecycle.AddMigrationParticipant(arrival);
+        GrainContext.ObservableLifecycle.Subscribe<FailedCommitArrival>(GrainLifecycleStage.SetupState + 1, arrival.ReloadAsync);
     }
 
-    private StateCommitter Committer =>
-        _committer ??= new(GrainContext, GrainStorageHelpers.GetGrainStorage(GetType(), ServiceProvider), StateName, null);
+    private StateCommitter Committer => _committer ??= new(
+        GrainContext,
+        GrainStorageHelpers.GetGrainStorage(GetType(), ServiceProvider),
+        StateName,
+        new(() => State, _ => ReadStateAsync()));
 
     /// <inheritdoc cref="DoozerStateExtensions.WriteStateAsync{T}(IPersistentState{T}, Action{StateCommit})"/>
     protected Task WriteStateAsync(Action<StateCommit> change)
@@ -69,8 +72,11 @@ public abstract class PublishingGrain<TState> : Grain<TState>
     protected Task<bool> WriteStateOnceAsync(StreamSequenceToken? token, string name, Func<StateCommit, Task> change) =>
         throw new NotSupportedException(DoozerStateExtensions.NoAwait);
 
-    /// <summary>Makes the next activation read the state again, if Orleans migrates it after a failed commit.</summary>
-    private sealed class MigrationGuard(PublishingGrain<TState> grain) : IGrainMigrationParticipant
+    /// <summary>
+    /// Reads the state again if a silo of the release has migrated it after a failed commit. Such a silo flags that state, whereas
+    /// this version omits it.
+    /// </summary>
+    private sealed class FailedCommitArrival(PublishingGrain<TState> grain) : IGrainMigrationParticipant
     {
         private const string Key = "doozer.failed-commit";
 
@@ -78,10 +84,6 @@ public abstract class PublishingGrain<TState> : Grain<TState>
 
         public void OnDehydrate(IDehydrationContext dehydrationContext)
         {
-            if (grain._committer is { HasFailed: true })
-            {
-                dehydrationContext.TryAddValue(Key, true);
-            }
         }
 
         public void OnRehydrate(IRehydrationContext rehydrationContext) => rehydrationContext.TryGetValue(Key, out _mustReload);

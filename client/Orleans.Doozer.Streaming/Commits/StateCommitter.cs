@@ -23,33 +23,40 @@ internal sealed class StateCommitter : IJointState
     private readonly IGrainContext _activation;
     private readonly IDoozerGrainStorage _storage;
     private readonly string _name;
-    private readonly IGrainMigrationParticipant? _state;
+    private readonly StateAccess _access;
+    private readonly StateGuard _guard;
+    private readonly GuardedState _state;
     private List<StagedCommit> _staged = [];
     private EventClaims? _claims;
-    private volatile bool _hasFailed;
     private int _generation;
 
     /// <param name="activation">The activation.</param>
     /// <param name="storage">The state's storage.</param>
     /// <param name="name">The state's name.</param>
-    /// <param name="state">The object that carries the state to another silo, if the caller has it.</param>
-    public StateCommitter(IGrainContext activation, IGrainStorage storage, string name, IGrainMigrationParticipant? state)
+    /// <param name="access">Reaches the state in memory.</param>
+    public StateCommitter(IGrainContext activation, IGrainStorage storage, string name, StateAccess access)
     {
         _activation = activation;
         _name = name;
-        _state = state;
+        _access = access;
 
         // A decorator could delay or drop a write, and Orleans' ETags do not reveal that.
         _storage = storage as IDoozerGrainStorage ?? throw new InvalidOperationException(
             $"Nothing was written: {Subject} cannot be committed with events, because its storage is a "
             + $"{storage.GetType().Name}. Use a Doozer grain storage, without a decorator.");
-        _storage.Attach(activation, name, this);
+        _guard = StateGuard.Find(activation) ?? throw new InvalidOperationException(
+            $"Nothing was written: {Subject} cannot be committed on a silo without streams. Call AddDoozerStreams on this silo.");
+        _state = _storage.GetState(_guard, name);
+        if (_state.Joint is not null)
+        {
+            throw new InvalidOperationException(
+                $"Nothing was written, because {Subject} is declared twice in one storage. Rename one of the two states.");
+        }
+
+        _state.Joint = this;
     }
 
-    /// <summary>Gets whether the state in memory may have changes whose events were dropped.</summary>
-    public bool HasFailed => _hasFailed;
-
-    private string Subject => $"the state '{_name}' of grain {_activation.GrainId}";
+    private string Subject => $"the {GrainText.Describe(_name, _activation.GrainId)}";
 
     public Task CommitAsync(Action<StateCommit> change, Func<Task> write) => CommitAsync(change, mark: null, write);
 
@@ -115,7 +122,7 @@ internal sealed class StateCommitter : IJointState
     public void OnWriteFailed(List<StagedCommit> commits, Exception failure)
     {
         commits.ForEach(commit => commit.Failure = failure);
-        _hasFailed = true;
+        Fail(failure);
     }
 
     public async ValueTask RequireSameStoreAsync(StreamStore store)
@@ -190,13 +197,13 @@ internal sealed class StateCommitter : IJointState
         catch (InconsistentStateException refusal) when (commit is { Failure: { } failure } && failure != refusal)
         {
             // An earlier write has carried this change, and its outcome may be unknown. The refusal would deny that.
-            Abandon();
             ExceptionDispatchInfo.Throw(
                 failure as OrleansException ?? new($"The commit of {Subject} has failed: {failure.Message}", failure));
         }
-        catch
+        catch (Exception failure) when (commit?.Failure is null)
         {
-            Abandon();
+            _staged.RemoveAll(each => ReferenceEquals(each, commit));
+            Fail(failure);
             throw;
         }
         finally
@@ -207,24 +214,25 @@ internal sealed class StateCommitter : IJointState
 
     private void ThrowIfFailed()
     {
-        if (_hasFailed)
+        if (_state.Refusal is { BlocksWrites: true })
         {
             throw new InconsistentStateException(
                 $"Nothing was written, because {Subject} may contain the changes of a failed commit, whose events were dropped. "
-                + "Orleans deactivates the grain, and the next call reloads the state.");
+                + "Call ReadStateAsync before you change it again, or repeat the grain call.");
         }
     }
 
-    // The state in memory may have changes without their events, so it must not be used, written or moved to another silo.
-    private void Abandon()
+    // The state in memory may have changes without their events, so it must not be written, or outlive the call.
+    private void Fail(Exception failure)
     {
-        _hasFailed = true;
-        if (_state is not null)
+        _guard.Refuse(_state, _access, blocksWrites: true);
+        if (failure is DoozerOutcomeUnknownException)
         {
-            _activation.ObservableLifecycle.RemoveMigrationParticipant(_state);
+            _guard.Abandon("its outcome is unknown");
         }
-
-        // With an exception in the reason, Orleans would reject the waiting calls instead of forwarding them.
-        _activation.Deactivate(new(DeactivationReasonCode.ApplicationError, "A commit of state and events has failed."));
+        else if (failure is InconsistentStateException and not DuplicateKeyException)
+        {
+            _guard.Abandon("another call or activation may have changed the state");
+        }
     }
 }

@@ -51,7 +51,9 @@ internal sealed record StreamRegistration(string Name)
         services.TryAddSingleton<BacklogMeter>();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IOutgoingGrainCallFilter, FollowerCountFilter>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IOutgoingGrainCallFilter, ConflictOriginFilter>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigureGrainContextProvider, PublishingGrainGuards>());
         DeclaredStateFactory.AddTo(services);
+        StateGuard.AddFilter(services);
         services.AddHostedService(provider => provider.GetRequiredService<BacklogMeter>());
         services.AddKeyedSingleton(name, (provider, _) => new SiloSurvey(provider, StoreOf(provider)));
         services.AddKeyedSingleton(name, (provider, _) => new SubscriptionFinder(provider, StoreOf(provider)));

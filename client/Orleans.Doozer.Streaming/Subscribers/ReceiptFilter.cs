@@ -110,10 +110,17 @@ internal sealed class ReceiptFilter(
     /// <summary>Continues a call while the handlers neither wait nor fail. Another call would cost more than they do.</summary>
     private async Task HandleFollowersAsync(IIncomingGrainCallContext context, DoozerStreamBatch[] followers, HandlerRun first)
     {
+        var guard = StateGuard.Find(context.TargetContext);
         var run = first;
         foreach (var follower in followers)
         {
             if ((await run.Receipt).IsLast || time.GetElapsedTime(first.StartedAt) >= FollowerTime)
+            {
+                return;
+            }
+
+            // A refused change is undone when the call ends, and the next handler must not see it.
+            if (guard is { HasRefusal: true })
             {
                 return;
             }
@@ -143,9 +150,10 @@ internal sealed class ReceiptFilter(
     private void Defer(IGrainContext activation, DoozerStreamBatch follower, HandlerRun run)
     {
         // Orleans does this for an exception that leaves a call. The batch's own call then reaches a new activation.
-        if (run.Receipt.Exception?.InnerException is InconsistentStateException conflict && ConflictOriginFilter.IsOwn(conflict))
+        if (run.Receipt.Exception?.InnerException is InconsistentStateException conflict and not DuplicateKeyException
+            && ConflictOriginFilter.IsOwn(conflict))
         {
-            activation.Deactivate(new(DeactivationReasonCode.ApplicationError, conflict, conflict.Message));
+            activation.DeactivateAfterFailure(conflict.Message);
             return;
         }
 

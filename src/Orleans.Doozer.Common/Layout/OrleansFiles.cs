@@ -26,6 +26,7 @@ internal static class OrleansFiles
 
     // Escaping never puts the marker at the start of a name.
     private const string FencesSuffix = $"/{DoozerPath.HashMarker}unique/fences/";
+    private const string RecordsSuffix = $"/{DoozerPath.HashMarker}storage/";
 
     /// <summary>Gets the value that marks cleared state. No serializer produces it.</summary>
     public static ReadOnlySpan<byte> Tombstone => "(cleared)"u8;
@@ -65,6 +66,17 @@ internal static class OrleansFiles
     /// <summary>Determines whether a path comes from <see cref="FenceFile"/>.</summary>
     public static bool IsFence(string path) =>
         DoozerPath.IsAtOrBelow(path, States) && path.Contains(FencesSuffix, StringComparison.Ordinal);
+
+    /// <summary>Returns the path of the file which records that a storage encrypts. It is as deep as a fence.</summary>
+    public static string EncryptionRecord(string storageDirectory) => $"{storageDirectory}{RecordsSuffix}settings/encrypted";
+
+    /// <summary>Returns the path of the file that has the stored names of a class's members. It is as deep as a fence.</summary>
+    public static string MemberRecord(string storageDirectory, string storedClass) =>
+        $"{storageDirectory}{RecordsSuffix}members/{Escape(storedClass)}";
+
+    /// <summary>Determines whether a path comes from <see cref="EncryptionRecord"/> or <see cref="MemberRecord"/>.</summary>
+    public static bool IsStorageRecord(string path) =>
+        DoozerPath.IsAtOrBelow(path, States) && path.Contains(RecordsSuffix, StringComparison.Ordinal);
 
     /// <summary>Returns the directory of the storage that contains a state, or null for another file.</summary>
     public static string? FindStorage(string path) => FindOwner(path) is null ? null : DoozerPath.Parent(DoozerPath.Parent(path));

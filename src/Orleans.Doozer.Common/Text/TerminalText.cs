@@ -38,6 +38,11 @@ internal static class TerminalText
         return escaped.ToString();
     }
 
+    /// <summary>Escapes line ends too, so that text from a user cannot forge a line of a log.</summary>
+    public static string EscapeLine(string text) => Escape(Encoding.UTF8.GetBytes(text))
+        .Replace("\r", @"\x0d", StringComparison.Ordinal)
+        .Replace("\n", @"\x0a", StringComparison.Ordinal);
+
     /// <summary>Escapes text if the writer is a standard stream that leads to a terminal.</summary>
     public static string EscapeFor(TextWriter writer, string text)
     {

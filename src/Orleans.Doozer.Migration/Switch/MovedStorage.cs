@@ -4,8 +4,12 @@ namespace Orleans.Doozer.Migration;
 
 /// <summary>A Doozer storage in place of one of the application's. It serves only a finished copy.</summary>
 internal sealed class MovedStorage(IGrainStorage doozer, CopyGate gate)
-    : IGrainStorage, IDoozerGrainStorage, ILifecycleParticipant<ISiloLifecycle>
+    : IGrainStorage, IDoozerGrainStorage, IGatedStorage, ILifecycleParticipant<ISiloLifecycle>
 {
+    public IGrainStorage Inner => doozer;
+
+    public Task PassGateAsync(CancellationToken cancellationToken) => gate.RunAsync(() => Task.CompletedTask, cancellationToken);
+
     public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
         ReadStateAsync(stateName, grainId, grainState, default);
 
@@ -30,8 +34,7 @@ internal sealed class MovedStorage(IGrainStorage doozer, CopyGate gate)
 
     public string PathOf(GrainId grain, string stateName) => ((IDoozerGrainStorage)doozer).PathOf(grain, stateName);
 
-    public void Attach(IGrainContext activation, string stateName, IJointState state) =>
-        ((IDoozerGrainStorage)doozer).Attach(activation, stateName, state);
+    public GuardedState GetState(StateGuard guard, string stateName) => ((IDoozerGrainStorage)doozer).GetState(guard, stateName);
 
     public ValueTask<bool> SharesStoreAsync(IDoozer client) => ((IDoozerGrainStorage)doozer).SharesStoreAsync(client);
 

@@ -140,6 +140,34 @@ public sealed class FollowerTests
 
     [Fact]
     [Trait(Tier.Name, Tier.Ci)]
+    public async Task Backlog_HandlerHasAConflict_TheWaitingCallsAreServed()
+    {
+        // Orleans forwards a call only twice.
+        int[] conflicting = [60, 121];
+        var waiting = new ConcurrentQueue<Task>();
+        await using var application = new StreamApplication();
+        await application.StartAsync();
+        var silo = application.Cluster.Node(0).Services;
+        var subscriber = silo.GetRequiredService<IGrainFactory>().GetGrain<IImplicitSubscriber>(Key);
+
+        await DrainAsync(application, application.StreamOf(Key), async number =>
+        {
+            if (conflicting.Contains(number) && _runs.Count(run => run == number) == 1)
+            {
+                var activation = silo.GetRequiredService<IGrainContextAccessor>().GrainContext;
+                waiting.Enqueue(Task.Run(subscriber.PingAsync));
+                await Wait.UntilAsync(() => CommitApplication.CountWaitingCalls(activation) > 0, "a call waits");
+                throw new InconsistentStateException("stale");
+            }
+        });
+
+        await application.UntilFilesAsync(queued: 0);
+        await Task.WhenAll(waiting);
+        Assert.Equal(conflicting.Length, waiting.Count);
+    }
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Backlog_CalledGrainHasAConflict_SubscriberKeepsItsActivation()
     {
         int[] conflicting = [60, 121, 182];

@@ -1,13 +1,9 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using Orleans.Concurrency;
 using Orleans.Doozer.Integration.Tests;
 using Orleans.Doozer.Streaming.Tests;
 
 namespace Orleans.Doozer.Views.Tests;
-
-[Reentrant]
-public sealed class ReentrantBoxGrain([PersistentState("")] IPersistentState<Box> state) : StateGrain(state);
 
 /// <summary>Unique keys in grains, in concurrent silos, and after an operator's changes.</summary>
 [Trait(Tier.Name, Tier.Ci)]
@@ -17,7 +13,7 @@ public sealed class UniqueKeyTests : IsolatedStoreTest
     public Task Write_PersistentStateTakesAKey_ConflictsWriteNothing() => RequireConflictsWriteNothingAsync<NamedStateGrain>();
 
     [Fact]
-    public Task Write_InheritedStateTakesAKey_ConflictsWriteNothing() => RequireConflictsWriteNothingAsync<DerivedStateGrain>();
+    public Task Write_InheritedStateTakesAKey_ConflictsWriteNothing() => RequireConflictsWriteNothingAsync<InheritedBoxGrain>();
 
     [Fact]
     public Task Write_ReentrantGrainTakesAKey_ConflictsWriteNothing() => RequireConflictsWriteNothingAsync<ReentrantBoxGrain>();

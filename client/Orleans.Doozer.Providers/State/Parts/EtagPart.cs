@@ -80,7 +80,7 @@ internal sealed class EtagPart(IDoozer doozer, ValueCodec codec, StoredState sta
     }
 
     private InconsistentStateException Conflict(string detail = "") => new(
-        $"The state '{state.Name}' of grain {state.Grain} was not written: its ETag does not match. "
+        $"The {state} was not written: its ETag does not match. "
             + "Another activation or an operator changed or deleted it, or the store was restored or replaced. "
             + $"{detail}Orleans deactivates the grain, and the next call reloads the state.",
         storedEtag: null, currentEtag: held.Text);

@@ -5,9 +5,7 @@ namespace Orleans.Doozer;
 /// <param name="etag">Has the state, and the revision that the write replaces.</param>
 /// <param name="holder">Has the caller's ETag.</param>
 /// <param name="values">The keys and their values.</param>
-/// <param name="activation">The activation that has the state in memory, if it is known.</param>
-internal sealed class FencePart(
-    IDoozer doozer, EtagPart etag, object holder, List<(UniqueKey Key, string? Value)> values, IGrainContext? activation)
+internal sealed class FencePart(IDoozer doozer, EtagPart etag, object holder, List<(UniqueKey Key, string? Value)> values)
     : WritePart
 {
     // Each repetition follows another grain's successful write of the same fence.
@@ -15,6 +13,9 @@ internal sealed class FencePart(
 
     private readonly List<DoozerCompare> _fences = [];
     private int _conflicts;
+
+    /// <summary>Gets whether a value was taken, or could not be checked.</summary>
+    public bool HasRefused { get; private set; }
 
     public override async ValueTask PrepareAsync(WriteDraft draft, CancellationToken cancellationToken)
     {
@@ -28,7 +29,7 @@ internal sealed class FencePart(
                     continue;
                 }
 
-                var table = await key.View.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+                var table = await key.CatchUpAsync(cancellationToken).ConfigureAwait(false);
                 if (key.Decide(table, etag.State, etag.Expected, value) is { } fence)
                 {
                     _fences.Add(fence);
@@ -37,7 +38,7 @@ internal sealed class FencePart(
         }
         catch
         {
-            Deactivate();
+            HasRefused = true;
             throw;
         }
 
@@ -58,10 +59,10 @@ internal sealed class FencePart(
         _conflicts++;
         if (_conflicts == MaxChecks)
         {
-            Deactivate();
+            HasRefused = true;
             throw new DoozerUnavailableException(
-                $"the state '{etag.State.Name}' of grain {etag.State.Grain} was not written, because other grains took unique keys "
-                + $"during each of {MaxChecks} checks; try again later");
+                $"the {etag.State} was not written, because other grains took unique keys during each of {MaxChecks} checks; try "
+                + "again later");
         }
 
         return true;
@@ -74,10 +75,6 @@ internal sealed class FencePart(
             key.Remember(holder, revision, value);
         }
     }
-
-    // A grain that catches the refusal would otherwise keep serving the refused value, and save it with its next write.
-    private void Deactivate() =>
-        activation?.Deactivate(new(DeactivationReasonCode.ApplicationError, "A unique key has refused a write of its state."));
 
     private async ValueTask<bool> HasMovedAsync(DoozerCompare fence, CancellationToken cancellationToken) =>
         (await doozer.StatAsync(fence.Path, default, cancellationToken).ConfigureAwait(false)).Revision > fence.Revision;

@@ -48,6 +48,9 @@ internal sealed class CommitApplication : IAsyncDisposable
 
     public static string NewKey() => Guid.NewGuid().ToString("N");
 
+    public static int CountWaitingCalls(IGrainContext activation) =>
+        (int)activation.GetType().GetProperty("WaitingCount")!.GetValue(activation)!;
+
     /// <summary>Requires that a call fails with a message that has some text.</summary>
     public static async Task ThrowsAsync(Func<Task> call, string text) =>
         Assert.Contains(text, (await Assert.ThrowsAnyAsync<Exception>(call)).Message);

@@ -142,22 +142,19 @@ public sealed class CommitTests(CommitFixture fixture) : IClassFixture<CommitFix
     }
 
     [Fact]
-    public async Task WaitingCall_CommitBeforeItFails_RunsOnANewActivation()
+    public async Task WaitingCall_CommitBeforeItFails_SeesTheStoredState()
     {
         var waiting = Task.CompletedTask;
 
         await _application.RunAsync<DerivedStateGrain>(_key, async grain =>
         {
             waiting = Task.Run(() => _application.RunAsync<DerivedStateGrain>(_key, next => next.StepAsync()));
-            await Wait.UntilAsync(() => HasWaitingCall(grain), "the second call waits");
+            await Wait.UntilAsync(() => CountWaitingCalls(grain.GrainContext) > 0, "the second call waits");
             await FailAsync(grain);
         });
         await waiting;
 
         await _application.ExpectAsync<DerivedStateGrain>(_key, 1, 1);
-
-        static bool HasWaitingCall(ICommitter grain) => (int)grain.GrainContext.GetType().GetProperty("WaitingCount")!
-            .GetValue(grain.GrainContext)! > 0;
     }
 
     [Fact]

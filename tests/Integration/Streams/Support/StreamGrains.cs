@@ -39,12 +39,17 @@ public interface IExplicitSubscriber : IGrainWithStringKey
     Task SaveAsync(int length);
 }
 
-public interface IImplicitSubscriber : IGrainWithStringKey;
+public interface IImplicitSubscriber : IGrainWithStringKey
+{
+    Task PingAsync();
+}
 
 [ImplicitStreamSubscription(StreamApplication.Implicit)]
 public sealed class ImplicitSubscriber : Grain, IImplicitSubscriber, IStreamSubscriptionObserver
 {
     public override Task OnActivateAsync(CancellationToken cancellationToken) => Inbox.Of(ServiceProvider).Activate();
+
+    public Task PingAsync() => Task.CompletedTask;
 
     public Task OnSubscribed(IStreamSubscriptionHandleFactory handleFactory) =>
         handleFactory.Create<Numbered>().ResumeAsync(Inbox.Of(ServiceProvider).ObserverOf(this.GetPrimaryKeyString()));

@@ -7,14 +7,12 @@ namespace Orleans.Doozer.Views.Tests;
 /// <summary>A view of fixed states. A test can hold the first request of each step.</summary>
 internal sealed class ScriptedView : IViewStore, IDisposable
 {
-    public const string Damaged = "damaged";
-
     private static readonly StateSource Source = new(new("shop", "Default"), GrainType.Create("account"), "state");
 
     public ScriptedView()
     {
         var rows = new RowProjector(
-            Source, this, ValueCodec.Create(), Deserialize, static (grain, state) => (grain, (string)state));
+            Source, this, ValueCodec.Create(), new TextStates(), static (grain, state) => (grain, TextStates.Accept(state)));
         Follower = new("the view", Source, new(Source, this, rows), Time, step => step());
     }
 
@@ -68,12 +66,6 @@ internal sealed class ScriptedView : IViewStore, IDisposable
     });
 
     public void Dispose() => Follower.Dispose();
-
-    private static string Deserialize(ReadOnlyMemory<byte> plain)
-    {
-        var value = Encoding.UTF8.GetString(plain.Span);
-        return value == Damaged ? throw new FormatException(Damaged) : value;
-    }
 
     private IEnumerable<DoozerEntry> ListFiles() =>
         States.Select(state => new DoozerEntry(StateOf(state.Key).Path, Encoding.UTF8.GetBytes(state.Value), new(1)));

@@ -8,7 +8,9 @@ public sealed class UniqueKeyRuleTests : IDisposable
     private readonly ScriptedView _view = new();
     private readonly UniqueKey _key;
 
-    public UniqueKeyRuleTests() => _key = new("mail", _view.Follower, state => (string?)state);
+    public UniqueKeyRuleTests() => _key = new("mail", _view.Follower);
+
+    private StateCheck Check => new(_view.Follower, static (grain, state) => (grain, TextStates.Accept(state)), _key);
 
     public void Dispose() => _view.Dispose();
 
@@ -16,8 +18,13 @@ public sealed class UniqueKeyRuleTests : IDisposable
     [InlineData("account", "state", true)]
     [InlineData("order", "state", false)]
     [InlineData("account", "other", false)]
-    public void Key_Covers_OnlyItsStateOfItsClass(string type, string stateName, bool covers) =>
-        Assert.Equal(covers, _key.Covers(GrainId.Create(type, "own"), stateName));
+    public void Key_Covers_OnlyItsStateOfItsClass(string type, string stateName, bool covers)
+    {
+        var checks = new StateChecks();
+        checks.Add(Check);
+
+        Assert.Equal(covers, checks.Find(GrainId.Create(type, "own"), stateName) is not null);
+    }
 
     [Theory]
     [InlineData(1, "x", false)]
@@ -25,7 +32,7 @@ public sealed class UniqueKeyRuleTests : IDisposable
     [InlineData(1, "y", true)]
     public void Write_NeedsNoCheck_OnlyWithTheRevisionAndTheValueThatWereRead(long expected, string value, bool mayTake)
     {
-        _key.RememberRead(this, new(1), "x");
+        StateChecks.RememberRead([Check], Own.Grain!.Value, this, new(1), "x");
 
         Assert.Equal(mayTake, _key.MayTake(this, new(expected), value));
         Assert.True(_key.MayTake(new(), new(expected), value));
@@ -34,9 +41,9 @@ public sealed class UniqueKeyRuleTests : IDisposable
     [Fact]
     public void Write_ValueOfTheLastReadIsUnknown_NeedsACheck()
     {
-        _key.RememberRead(this, new(1), "x");
+        StateChecks.RememberRead([Check], Own.Grain!.Value, this, new(1), "x");
 
-        _key.RememberRead(this, new(1), state: 5);
+        StateChecks.RememberRead([Check], Own.Grain!.Value, this, new(1), TextStates.Unexpected);
 
         Assert.True(_key.MayTake(this, new(1), "x"));
     }
@@ -51,6 +58,10 @@ public sealed class UniqueKeyRuleTests : IDisposable
     [InlineData("own=y past=x", 1, nameof(DuplicateKeyException))]
     [InlineData("own=x past=x", 2, nameof(DuplicateKeyException))]
     [InlineData("own=damaged past=damaged", 1, nameof(OrleansException))]
+    [InlineData("own=unexpected past=unexpected", 1, "fence")]
+    [InlineData("own=y past=unexpected", 1, "fence")]
+    [InlineData("before=x own=unexpected past=unexpected", 1, nameof(DuplicateKeyException))]
+    [InlineData("before=unexpected own=unexpected past=damaged", 1, nameof(OrleansException))]
     public async Task Write_OfAValue_IsKeptFencedOrRefused(string states, long expected, string outcome)
     {
         foreach (var state in states.Split(' ').Select(each => each.Split('=')))

@@ -67,6 +67,49 @@ public sealed class ViewFollowerTests : IDisposable
         await late.WaitAsync(TestTimes.Hang);
     }
 
+    [Theory]
+    [InlineData(DoozerErrorCode.None, false)]
+    [InlineData(DoozerErrorCode.AccessDenied, false)]
+    [InlineData(DoozerErrorCode.Unavailable, true)]
+    public async Task FirstLoad_CompletesOrIsRefused_HasEndedForGood(DoozerErrorCode outcome, bool isStillLoading)
+    {
+        _view.States["grain"] = TextStates.Damaged;
+        var first = Follower.CatchUpAsync(default);
+        Assert.True(Follower.IsInFirstLoad);
+
+        await _view.AnswerAsync(outcome == DoozerErrorCode.None ? null : DoozerException.From(outcome, null));
+        await Record.ExceptionAsync(() => first.WaitAsync(TestTimes.Hang));
+        _view.Cluster = "second";
+        _ = Follower.CatchUpAsync(default);
+
+        Assert.Equal(isStillLoading, Follower.IsInFirstLoad);
+    }
+
+    [Fact]
+    public async Task States_OneForWhichTheFunctionThrowsPrecedesAnUndecodedOne_TheSecondIsStillRetried()
+    {
+        _view.IsHeld = false;
+        _view.States["first"] = TextStates.Unexpected;
+        _view.States["second"] = TextStates.Damaged;
+        Assert.Single((await Follower.CatchUpAsync(default)).Undecoded);
+
+        _view.States["second"] = "y";
+
+        Assert.Empty((await Follower.CatchUpAsync(default)).Undecoded);
+    }
+
+    [Fact]
+    public async Task Description_KeyHasControlCharacters_IsOneLineOfText()
+    {
+        _view.IsHeld = false;
+        _view.States["ü\e[2J\r\nx"] = TextStates.Unexpected;
+
+        var text = Follower.DescribeUnreadable(await Follower.CatchUpAsync(default))!;
+
+        Assert.Contains("account/ü", text);
+        Assert.DoesNotContain(text, char.IsControl);
+    }
+
     [Fact]
     public async Task Lag_AfterASlowStep_CountsFromItsStart()
     {
@@ -108,8 +151,8 @@ public sealed class ViewFollowerTests : IDisposable
     public async Task States_TwoAreUnreadable_AreNamedUpToALimitUntilBothCanBeRead(int limit, bool countsTheRest)
     {
         _view.IsHeld = false;
-        _view.States["first"] = ScriptedView.Damaged;
-        _view.States["second"] = ScriptedView.Damaged;
+        _view.States["first"] = TextStates.Damaged;
+        _view.States["second"] = TextStates.Damaged;
 
         var text = Follower.DescribeUnreadable(await Follower.CatchUpAsync(default), limit)!;
 

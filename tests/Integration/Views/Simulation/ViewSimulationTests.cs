@@ -21,6 +21,7 @@ public sealed class ViewSimulationTests
     [InlineData(ViewBug.RevisionIsCached, "a row is stale")]
     [InlineData(ViewBug.PurgedChangeIsIgnored, "a row is stale")]
     [InlineData(ViewBug.FenceHasNoCondition, "a value is duplicated")]
+    [InlineData(ViewBug.OnlyOneFenceIsWritten, "a value is duplicated")]
     public void Simulation_WithAnInjectedBug_FindsIt(ViewBug bug, string finding) => Assert.Contains(
         Enumerable.Range(0, 200).Select(seed => Record.Exception(new ViewWorld(seed, bug).Run)),
         failure => failure?.Message.Contains(finding, StringComparison.Ordinal) == true);

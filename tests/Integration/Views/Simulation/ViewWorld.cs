@@ -1,5 +1,7 @@
 using System.Text;
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Providers.Tests;
+using Orleans.Storage;
 
 namespace Orleans.Doozer.Views.Tests;
 
@@ -10,22 +12,24 @@ public enum ViewBug
     RevisionIsCached,
     PurgedChangeIsIgnored,
     FenceHasNoCondition,
+    OnlyOneFenceIsWritten,
 }
 
 /// <summary>
-/// One seeded run in which the grains of three silos take, release and query a few values, through lost requests, a short history,
-/// purges, damaged states, restarts and restores. Each answer must equal the store at a revision that is not older than its query,
-/// no two states may have one value, and every view must become current after the faults.
+/// One seeded run in which the grains of three silos take, release and query a few values of two keys, through lost requests, a
+/// short history, purges, unreadable states, restarts and restores. Each answer must equal the store at a revision that is not
+/// older than its query, no two states may have one value of a key, and every view must become current after the faults.
 /// </summary>
 internal sealed class ViewWorld
 {
     private const int FaultyTicks = 1500;
-    private const string Damaged = "damaged";
+    private const int Keys = 2;
     private const string StateName = "state";
 
     private static readonly StateFiles Files = new("shop", "Default");
     private static readonly StateSource Source = new(Files, GrainType.Create("shop/account"), StateName);
     private static readonly ValueCodec Codec = ValueCodec.Create();
+    private static readonly string[] Unreadable = [TextStates.Damaged, TextStates.Unexpected];
     private static readonly GrainId[] Grains =
     [
         .. Enumerable.Range(0, 8).Select(number => GrainId.Create(Source.Type, new string('k', number < 2 ? 300 : 1) + number)),
@@ -33,9 +37,11 @@ internal sealed class ViewWorld
 
     private readonly List<TaskCompletionSource> _steps = [];
     private readonly List<Task> _flows = [];
-    private readonly UniqueKey[] _silos;
+    private readonly StateCheck[][] _silos;
     private readonly ViewStore _store;
+    private readonly IDoozer _client;
     private StoreView? _backup;
+    private ViewTable _lastAnswer = ViewTable.Empty;
     private bool _hasFaults = true;
 
     public ViewWorld(int seed, ViewBug bug)
@@ -43,6 +49,7 @@ internal sealed class ViewWorld
         Random = new(seed);
         Bug = bug;
         _store = new(this);
+        _client = ModelClient.Create(CommitAsync, path => Task.FromResult(_store.View.GetEntry(path)));
         _silos = [StartSilo(), StartSilo(), StartSilo()];
     }
 
@@ -70,7 +77,7 @@ internal sealed class ViewWorld
             }
 
             _hasFaults = false;
-            _flows.AddRange(_silos.Select(QueryAsync));
+            _flows.AddRange(_silos.SelectMany(silo => silo).Select(QueryAsync));
             for (var tick = 0; _flows.Count > 0; tick++)
             {
                 Assert.True(tick < 100_000, "a view never becomes current");
@@ -104,17 +111,21 @@ internal sealed class ViewWorld
             : [state];
     }
 
-    private static IEnumerable<(string Name, string Value)> StatesOf(StoreView view) =>
-        view.Walk(Source.Glob).Select(file => (Source.NameOf(file.Path), file.Text));
+    // A state has a digit for each key. An unreadable state stands for itself.
+    private static string ValueOf(string state, int key) => state.Length == Keys ? $"{key}:{state[key]}" : state;
 
-    private static string Deserialize(ReadOnlyMemory<byte> plain) =>
-        Encoding.UTF8.GetString(plain.Span) is not Damaged and var value ? value : throw new FormatException(Damaged);
+    private static IEnumerable<(string Name, string Value)> StatesOf(StoreView view, int key) =>
+        view.Walk(Source.Glob).Select(file => (Source.NameOf(file.Path), ValueOf(file.Text, key)));
 
-    private UniqueKey StartSilo()
+    private StateCheck[] StartSilo() => [.. Enumerable.Range(0, Keys).Select(StartKey)];
+
+    private StateCheck StartKey(int key)
     {
-        var rows = new RowProjector(Source, _store, Codec, Deserialize, static (grain, state) => (grain, (string)state));
+        var rows = new RowProjector(Source, _store, Codec, new TextStates(), Project);
         var view = new ViewFollower("the view", Source, new(Source, _store, rows), _store.Time, step => step());
-        return new("value", view, state => (string?)state);
+        return new(view, Project, new($"{key}", view) { CatchUpAsync = _ => CatchUpAsync(view, key) });
+
+        (object?, string?) Project(GrainId grain, object? state) => (grain, ValueOf(TextStates.Accept(state), key));
     }
 
     private void RunStep()
@@ -137,11 +148,11 @@ internal sealed class ViewWorld
         var grain = Random.GetItems(Grains, 1)[0];
         if (_flows.Count < 6 && Happens(0.1))
         {
-            _flows.Add(Random.Next(3) == 0 ? QueryAsync(_silos[silo]) : WriteAsync(_silos[silo], grain));
+            _flows.Add(Random.Next(3) == 0 ? QueryAsync(_silos[silo][Random.Next(Keys)]) : WriteAsync(_silos[silo], grain));
         }
         else if (Happens(0.01))
         {
-            _store.Commit(new([], WritesOf(grain, Happens(0.1) ? Damaged : null), []));
+            _store.Commit(new([], WritesOf(grain, Happens(0.2) ? Random.GetItems(Unreadable, 1)[0] : null), []));
         }
         else if (Happens(0.01))
         {
@@ -167,79 +178,92 @@ internal sealed class ViewWorld
     }
 
     // The follower completes its tasks on the thread pool, so they are polled.
-    private async Task<ViewTable?> CatchUpAsync(UniqueKey silo)
+    private async Task<ViewTable> CatchUpAsync(ViewFollower view, int key)
     {
         var acknowledged = _store.View.Revision;
-        var round = silo.View.CatchUpAsync(default);
+        var round = view.CatchUpAsync(default);
         while (!round.IsCompleted)
         {
             await StepAsync();
         }
 
-        if (round.Exception?.InnerException is DoozerUnavailableException)
-        {
-            return null;
-        }
-
         var table = await round;
         var state = _store.StateAt(table.Revision);
         Assert.True(state is not null, "an answer is inside a transaction");
-        var rows = table.Entries.Select(entry => (entry.Name, entry.Key!))
-            .Concat(table.Unreadable.Keys.Select(name => (name, Damaged)));
-        Assert.True(table.Revision >= acknowledged && rows.ToHashSet().SetEquals(StatesOf(state)), "a row is stale");
+        var unreadable = table.Unreadable.Keys.Select(
+            name => (name, table.Undecoded.Contains(name) ? TextStates.Damaged : TextStates.Unexpected));
+        var rows = table.Entries.Select(entry => (entry.Name, entry.Key!)).Concat(unreadable);
+        Assert.True(table.Revision >= acknowledged && rows.ToHashSet().SetEquals(StatesOf(state, key)), "a row is stale");
         Assert.All(table.Entries, entry => Assert.Equal(entry, Assert.Single(table.Find(entry.Key!))));
         Assert.All(table.Entries, entry => Assert.Contains((GrainId)entry.Row, Grains));
         Answers++;
+        _lastAnswer = table;
         return table;
     }
 
-    private async Task QueryAsync(UniqueKey silo)
+    private async Task QueryAsync(StateCheck check)
     {
-        while (await CatchUpAsync(silo) is null)
+        while (true)
         {
-            await StepAsync();
+            try
+            {
+                await check.Key!.CatchUpAsync(default);
+                return;
+            }
+            catch (DoozerUnavailableException)
+            {
+                await StepAsync();
+            }
         }
     }
 
-    private async Task WriteAsync(UniqueKey silo, GrainId grain)
+    private async Task WriteAsync(StateCheck[] silo, GrainId grain)
     {
         var state = new StoredState(Files.Of(grain, StateName), grain, StateName);
         var holder = new object();
         var stored = _store.View.GetEntry(state.Path);
-        var expected = stored?.Revision ?? Revision.Missing;
-        silo.RememberRead(holder, expected, stored?.Text);
-        var value = $"{Random.Next(6)}";
-        List<DoozerCompare> fences = [];
-        if (silo.MayTake(holder, expected, value))
+        if (stored is not null)
         {
-            if (await CatchUpAsync(silo) is not { } table || !TryDecide(table))
-            {
-                return;
-            }
+            StateChecks.RememberRead([.. silo], grain, holder, stored.Revision, stored.Text);
         }
 
+        var text = $"{Random.Next(10)}{Random.Next(10)}";
+        var values = StateChecks.Evaluate([.. silo], state, text, static (cause, _, _) => throw cause);
+        var etag = new EtagPart(_client, Codec, state, new(stored?.Revision.ToString()), encrypts: false);
+        var value = new ValuePart(etag, Codec, Encoding.UTF8.GetBytes(text), static (_, _) => false);
+        try
+        {
+            await WriteLoop.CommitAsync(
+                _client, [etag, value, new NameRecordPart(etag, Codec), new FencePart(_client, etag, holder, values)], default);
+        }
+        catch (DuplicateKeyException refusal)
+        {
+            Assert.NotEmpty(_lastAnswer.Find(ValueOf(text, refusal.KeyName[0] - '0')));
+            Refusals++;
+        }
+        catch (Exception failure) when (failure is InconsistentStateException or DoozerUnavailableException)
+        {
+            // Another flow has changed the state, or a request was lost.
+        }
+        catch (OrleansException)
+        {
+            Assert.NotEmpty(_lastAnswer.Undecoded);
+        }
+    }
+
+    private async Task<TransactionResult> CommitAsync(DoozerTransaction transaction)
+    {
         await StepAsync();
-        var transaction = new DoozerTransaction(
-            [new(state.Path, CompareKind.At, expected), .. fences],
-            [.. fences.Select(static fence => new DoozerWrite(WriteKind.Set, fence.Path)), .. WritesOf(grain, value)],
-            []);
-        _store.Commit(Bug == ViewBug.FenceHasNoCondition ? transaction with { If = [transaction.If[0]] } : transaction);
-        Assert.True(StatesOf(_store.View).Count(each => each.Value == value) <= 1, "a value is duplicated");
-
-        bool TryDecide(ViewTable table)
+        var revision = _store.Commit(Bug switch
         {
-            try
-            {
-                fences = silo.Decide(table, state, expected, value) is { } fence ? [fence] : [];
-                return true;
-            }
-            catch (OrleansException refusal)
-            {
-                var isJustified = refusal is DuplicateKeyException ? table.Find(value).Any() : !table.Unreadable.IsEmpty;
-                Assert.True(isJustified, refusal.Message);
-                Refusals++;
-                return false;
-            }
-        }
+            ViewBug.FenceHasNoCondition => transaction with { If = [transaction.If[0]] },
+            ViewBug.OnlyOneFenceIsWritten when transaction.If.Length > Keys => transaction with { Then = transaction.Then[1..] },
+            _ => transaction,
+        });
+        var values = Enumerable.Range(0, Keys).SelectMany(key => StatesOf(_store.View, key)).Select(each => each.Value);
+        Assert.True(
+            values.Where(value => !Unreadable.Contains(value)).CountBy(value => value).All(each => each.Value == 1),
+            "a value is duplicated");
+        return new(revision is not null, revision ?? _store.View.Revision, []);
     }
 }

@@ -1,0 +1,110 @@
+using System.Reflection;
+using Newtonsoft.Json.Serialization;
+
+namespace Orleans.Doozer;
+
+/// <summary>A member whose name the application has accepted.</summary>
+/// <param name="Class">The class that declares or inherits the member.</param>
+/// <param name="Name">The member's name in C# or in the JSON.</param>
+internal sealed record AcceptedMember(Type Class, string Name);
+
+/// <summary>One of the application's classes that declares stored members with explicit IDs.</summary>
+/// <param name="Class">The class, without type arguments.</param>
+/// <param name="Members">Those members.</param>
+/// <param name="StoredNames">All names in the JSON of an object that has them.</param>
+internal sealed record StoredClass(Type Class, List<StoredMember> Members, string[] StoredNames)
+{
+    /// <summary>Lists such classes among a type, its base classes, and the types that their members declare.</summary>
+    public static List<StoredClass> ListReachable(Type root, IContractResolver resolver, IReadOnlyList<AcceptedMember> accepted)
+    {
+        var classes = new List<StoredClass>();
+        var seen = new HashSet<Type> { root };
+        var pending = new Queue<Type>([root]);
+        while (pending.TryDequeue(out var type))
+        {
+            var contract = resolver.ResolveContract(Nullable.GetUnderlyingType(type) ?? type);
+            if (contract.Converter is not null)
+            {
+                continue;
+            }
+
+            if (contract is JsonObjectContract instance)
+            {
+                classes.AddRange(Describe(instance, accepted));
+            }
+
+            foreach (var part in ListParts(contract).OfType<Type>().Where(seen.Add))
+            {
+                pending.Enqueue(part);
+            }
+        }
+
+        return classes;
+    }
+
+    private static IEnumerable<Type?> ListParts(JsonContract contract) => contract switch
+    {
+        JsonObjectContract instance => ListStored(instance).Where(static each => each.Converter is null)
+            .Select(static each => each.PropertyType),
+        JsonArrayContract array => [array.CollectionItemType],
+        JsonDictionaryContract dictionary => [dictionary.DictionaryValueType],
+        _ => [],
+    };
+
+    private static IEnumerable<JsonProperty> ListStored(JsonObjectContract contract) =>
+        contract.Properties.Where(static property => !property.Ignored);
+
+    // Each level of a hierarchy numbers its members separately.
+    private static IEnumerable<StoredClass> Describe(JsonObjectContract contract, IReadOnlyList<AcceptedMember> accepted)
+    {
+        string[] names = [.. ListStored(contract).Select(static property => property.PropertyName!)];
+        return
+            from property in ListStored(contract)
+            let id = FindId(contract, property)
+            where id is not null && IsApplications(property.DeclaringType!)
+            group new StoredMember(id, property.PropertyName!, accepted.Any(each => Matches(each, property)))
+                by DefinitionOf(property.DeclaringType!) into level
+            select new StoredClass(level.Key, [.. level], names);
+    }
+
+    // The parameters of a record have IDs of their own.
+    private static string? FindId(JsonObjectContract contract, JsonProperty property)
+    {
+        if (IdOf(property) is { } id)
+        {
+            return $"{id}";
+        }
+
+        var parameter = contract.CreatorParameters.FirstOrDefault(each => each.UnderlyingName == property.UnderlyingName);
+        return IdOf(parameter) is { } position ? $"parameter {position}" : null;
+    }
+
+    private static uint? IdOf(JsonProperty? property) =>
+        property?.AttributeProvider?.GetAttributes(typeof(IdAttribute), inherit: false) is [IdAttribute first, ..] ? first.Id : null;
+
+    private static bool Matches(AcceptedMember accepted, JsonProperty property)
+    {
+        if (accepted.Name != property.PropertyName && accepted.Name != property.UnderlyingName)
+        {
+            return false;
+        }
+
+        for (var level = accepted.Class; level is not null; level = level.BaseType)
+        {
+            if (DefinitionOf(level) == DefinitionOf(property.DeclaringType!))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private static Type DefinitionOf(Type type) => type.IsConstructedGenericType ? type.GetGenericTypeDefinition() : type;
+
+    // An application could not correct a class of Orleans.
+    private static bool IsApplications(Type type) =>
+        !type.Assembly.FullName!.StartsWith("Orleans.", StringComparison.Ordinal)
+        || type.Assembly.GetCustomAttribute<AssemblyCompanyAttribute>()?.Company.StartsWith("Microsoft", StringComparison.Ordinal)
+            != true;
+}
