@@ -9,7 +9,7 @@ builder.Services.AddHealthChecks().AddDoozerViews();
 builder.UseOrleans(silo => silo
     .AddStateView<OrderGrain, Order, OrderRow>(
         (id, order) => new(id.GetGuidKey(), order.Customer, order.Status, order.Placed), key: row => row.Customer)
-    .AddUniqueKey<AccountGrain, Account>("email", account => account.Email.ToLowerInvariant()));
+    .AddUniqueKey<AccountGrain, Account>("email", account => account.Email?.ToLowerInvariant()));
 
 var app = builder.Build();
 app.MapHealthChecks("/livez", new() { Predicate = check => check.Tags.Contains("live") });
