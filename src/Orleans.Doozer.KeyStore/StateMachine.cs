@@ -470,7 +470,7 @@ public sealed class StateMachine
         var memoryBytes = change * MemoryCost.OfFile(path, file);
         StreamBytes += bytes;
         StreamMemoryBytes += memoryBytes;
-        if (DelayedBatches.Contains(path))
+        if (DelayedBatches.TakesRoom(path))
         {
             DelayedBytes += bytes;
             DelayedMemoryBytes += memoryBytes;

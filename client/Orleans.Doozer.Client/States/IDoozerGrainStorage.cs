@@ -3,6 +3,12 @@ namespace Orleans.Doozer;
 /// <summary>What the streams need of a Doozer grain storage, whose package they do not reference.</summary>
 internal interface IDoozerGrainStorage
 {
+    /// <summary>Gets the client of the states' store.</summary>
+    IDoozer Doozer { get; }
+
+    /// <summary>Returns the bytes of a state in memory, so that a change can be detected.</summary>
+    ReadOnlyMemory<byte> Serialize(GrainId grain, string stateName, object? state);
+
     /// <summary>Returns false only if a read finds no state of a grain whose ID has a prefix.</summary>
     Task<bool> MayHaveStatesAsync(string grainPrefix, DoozerRead read);
 

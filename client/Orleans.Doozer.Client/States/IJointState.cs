@@ -15,7 +15,10 @@ internal interface IJointState
 internal interface IJointWrite
 {
     /// <summary>Adds the parts that commit the changes.</summary>
-    void AddParts(IDoozer doozer, List<WritePart> parts);
+    void AddParts(List<WritePart> parts);
+
+    /// <summary>Reports, on any thread, that the store has committed the changes.</summary>
+    void OnCommitted();
 
     /// <summary>Reports, on any thread, that the write has failed or has an unknown outcome.</summary>
     void OnFailed(Exception failure);

@@ -169,6 +169,7 @@ public static class DoozerProviderExtensions
         return new(doozer, files, serializer, silo.GetRequiredService<IActivatorProvider>(), DoozerClock.Of(silo))
         {
             Callers = silo.GetRequiredService<IGrainContextAccessor>(),
+            Belongings = silo.GetService<IStateBelongings>(),
             Messages = silo.GetRequiredService<Serializer>(),
             Rejections = new(name, logger, DoozerClock.Of(silo)),
             Codec = codec,

@@ -21,6 +21,9 @@ internal sealed class DoozerGrainStorage(
     /// <summary>Gets the records of the members' names, or null if the serializer does not depend on those.</summary>
     public MemberNames? Members { get; init; }
 
+    /// <summary>Gets the files that a clear deletes too, or null if the silo has no such feature.</summary>
+    public IStateBelongings? Belongings { get; init; }
+
     /// <summary>Gets the reporter of the states that exceed a limit or that the serializer rejects.</summary>
     public RejectedStates Rejections { get; init; } = new("", NullLogger.Instance, time);
 
@@ -89,6 +92,9 @@ internal sealed class DoozerGrainStorage(
         classes = MemberNames.EndState();
         return state;
     }
+
+    public ReadOnlyMemory<byte> Serialize(GrainId grain, string stateName, object? state) =>
+        States.Serialize(Locate(stateName, grain), state, isSecret: Encrypts == true);
 
     public string PathOf(GrainId grain, string stateName) => files.Of(grain, stateName);
 
@@ -202,6 +208,11 @@ internal sealed class DoozerGrainStorage(
         var refusals = guard?.Refusals ?? 0;
         var etag = await CreateEtagPartAsync(state, IssuedEtags.Describe(grainState), cancellationToken).ConfigureAwait(false);
         List<WritePart> parts = [etag, _tombstones.CreatePart(state.Path, () => NameRecord.Create(state, Codec, etag.Encrypts))];
+        if (Belongings is not null)
+        {
+            parts.Add(Belongings.CreateDeletion(doozer, state.Path));
+        }
+
         var cleared = await WriteLoop.CommitAsync(doozer, parts, cancellationToken).ConfigureAwait(false);
         IssuedEtags.IssueAfterClear(grainState, cleared.Revision, etag.Encrypts);
         grainState.State = States.New<T>();

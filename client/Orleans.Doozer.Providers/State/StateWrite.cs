@@ -84,8 +84,9 @@ internal sealed class StateWrite<T>(
 
         try
         {
-            joint?.AddParts(doozer, parts);
+            joint?.AddParts(parts);
             var written = await WriteLoop.CommitAsync(doozer, parts, cancellationToken).ConfigureAwait(false);
+            joint?.OnCommitted();
             IssuedEtags.IssueAfterWrite(holder, written.Revision, value.Known, names.IsRecorded);
             holder.RecordExists = true;
         }

@@ -31,7 +31,8 @@ public static class DoozerStateExtensions
     /// <param name="token">The token that the handler has received. The handler must await this call.</param>
     /// <param name="change">Changes the state, and can publish further events. It does not run for a repeated event.</param>
     /// <returns>True if this call has applied the event, and false if an earlier delivery has.</returns>
-    /// <remarks>A failed commit has the same effects as in
+    /// <remarks>If the state does not exist, the commit creates it only if the callback changes or assigns it, or schedules a
+    /// named timeout. A failed commit has the same effects as in
     /// <see cref="WriteStateAsync{T}(IPersistentState{T}, Action{StateCommit})"/>.</remarks>
     /// <exception cref="InvalidOperationException">The storage or a provider is not Doozer's, the event's handler is not running,
     /// its batch has left the queue, or a second handler applies the event without a name of its own.</exception>

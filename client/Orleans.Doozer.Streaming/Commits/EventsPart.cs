@@ -1,37 +1,37 @@
 namespace Orleans.Doozer.Streaming;
 
 /// <summary>Appends the batches of some commits, on the condition that each provider's encryption is unchanged.</summary>
-/// <param name="doozer">The state's store.</param>
-/// <param name="commits">The commits.</param>
-/// <param name="requireSameStore">Throws unless a provider uses that store.</param>
-internal sealed class EventsPart(IDoozer doozer, List<StagedCommit> commits, Func<StreamStore, ValueTask> requireSameStore)
-    : WritePart
+/// <param name="target">The state.</param>
+/// <param name="batches">The batches, in their order.</param>
+/// <param name="replacedTimeouts">The number of timeouts that the write may delete.</param>
+internal sealed class EventsPart(CommitTarget target, List<OutgoingBatch> batches, int replacedTimeouts) : WritePart
 {
     /// <summary>The most batches in one write. The state, a mark and the encryption markers take the other parts.</summary>
     public const int MaxBatches = DoozerTransaction.MaxParts - 8;
 
-    private readonly List<Share> _shares = GroupByProvider(commits);
+    private readonly List<Share> _shares = GroupByProvider(batches, replacedTimeouts);
     private int _changedMarkers;
 
     public override async ValueTask PrepareAsync(WriteDraft draft, CancellationToken cancellationToken)
     {
         foreach (var share in _shares)
         {
-            await requireSameStore(share.Provider.Store).ConfigureAwait(false);
+            await target.RequireSameStoreAsync(share.Provider.Store).ConfigureAwait(false);
         }
 
         // Reading the store's clock takes a write.
         DateTimeOffset now = default;
-        if (_shares.Exists(static share => share.Batches.Exists(static batch => batch.IsDelayed)))
+        if (batches.Exists(static batch => batch.Time.Delay is not null))
         {
-            now = await doozer.GetTimeAsync(cancellationToken).ConfigureAwait(false);
+            now = await target.Doozer.GetTimeAsync(cancellationToken).ConfigureAwait(false);
         }
 
         foreach (var share in _shares)
         {
             share.Marker = await share.Provider.PrepareAppendAsync().ConfigureAwait(false);
             draft.Require(share.Provider.Encryption.ConditionOf(share.Marker));
-            draft.Hold(await share.Provider.Publisher.ReserveAsync(share.AppendTo(draft, now)).ConfigureAwait(false));
+            var bytes = share.AppendTo(draft, now, target);
+            draft.Hold(await share.Provider.Publisher.ReserveAsync(bytes).ConfigureAwait(false));
         }
     }
 
@@ -52,33 +52,29 @@ internal sealed class EventsPart(IDoozer doozer, List<StagedCommit> commits, Fun
         return changed is not null;
     }
 
-    public override void OnCommitted(Revision revision) => commits.ForEach(static commit => commit.IsWritten = true);
-
-    private static List<Share> GroupByProvider(List<StagedCommit> commits)
+    private static List<Share> GroupByProvider(List<OutgoingBatch> batches, int replacedTimeouts)
     {
-        var shares = new List<Share>(1);
-        var count = 0;
-        foreach (var commit in commits)
-        {
-            count += commit.Batches.Length;
-            foreach (var batch in commit.Batches)
-            {
-                var share = shares.Find(each => each.Provider == batch.Provider);
-                if (share is null)
-                {
-                    share = new(batch.Provider);
-                    shares.Add(share);
-                }
-
-                share.Batches.Add(batch);
-            }
-        }
-
+        // A timeout has a batch and a pointer.
+        var count = batches.Count + batches.Count(static batch => batch.Name is not null) + (2 * replacedTimeouts);
         if (count > MaxBatches)
         {
             throw new DoozerException(
                 DoozerErrorCode.LimitExceeded,
-                $"the write has {count} batches, and the limit is {MaxBatches}; publish to fewer streams in each commit");
+                $"the write has {count} batches, and the limit is {MaxBatches}; a stream has one for each delay or due time, and "
+                    + "a named timeout counts as four; publish to fewer streams, or for fewer times, in each commit");
+        }
+
+        var shares = new List<Share>(1);
+        foreach (var batch in batches)
+        {
+            var share = shares.Find(each => each.Provider == batch.Provider);
+            if (share is null)
+            {
+                share = new(batch.Provider);
+                shares.Add(share);
+            }
+
+            share.Batches.Add(batch);
         }
 
         // The windows are entered in the order of their names, so that two writes cannot wait for each other.
@@ -97,14 +93,21 @@ internal sealed class EventsPart(IDoozer doozer, List<StagedCommit> commits, Fun
         public EncryptionMarker Marker { get; set; } = EncryptionMarker.Missing;
 
         /// <summary>Encodes the batches, and returns what they take of the publisher's window.</summary>
-        public int AppendTo(WriteDraft draft, DateTimeOffset now)
+        public int AppendTo(WriteDraft draft, DateTimeOffset now, CommitTarget target)
         {
             var bytes = 0;
             foreach (var batch in Batches)
             {
                 var file = provider.Encryption.Encode(batch.Plain, Marker);
                 bytes += Publisher.Measure(file);
-                draft.AddStreamWrite(new(WriteKind.Append, batch.DirectoryAt(now), file));
+                var directory = batch.DirectoryAt(now);
+                draft.AddStreamWrite(new(WriteKind.Append, directory, file));
+                if (batch.Name is { } name)
+                {
+                    var owner = provider.Encryption.Encode(TimeoutPointer.Format(new(name, $"{target.Grain}")), Marker);
+                    var pointers = TimeoutPointer.DirectoryOf(provider.Store.Files, directory, target.Path, name);
+                    draft.AddStreamWrite(new(WriteKind.Append, pointers, owner));
+                }
             }
 
             return bytes;

@@ -1,33 +1,51 @@
 namespace Orleans.Doozer.Streaming;
 
-/// <summary>Adds the events and the mark of some commits to the transaction that writes their state.</summary>
-internal sealed class JointWrite(StateCommitter owner, List<StagedCommit> commits) : IJointWrite
+/// <summary>Adds the events, the timeouts and the mark of some commits to the transaction that writes their state.</summary>
+internal sealed class JointWrite(CommitTarget target, List<StagedCommit> commits, Action<List<StagedCommit>, Exception> onFailed)
+    : IJointWrite
 {
-    /// <summary>Adds the parts of some commits to those of their state.</summary>
-    /// <param name="doozer">The state's store.</param>
-    /// <param name="commits">The commits.</param>
-    /// <param name="requireSameStore">Throws unless a provider uses that store.</param>
-    /// <param name="parts">The parts of the write.</param>
-    public static void AddParts(
-        IDoozer doozer, List<StagedCommit> commits, Func<StreamStore, ValueTask> requireSameStore, List<WritePart> parts)
+    public void AddParts(List<WritePart> parts)
     {
-        parts.Add(new EventsPart(doozer, commits, requireSameStore));
+        var batches = Merge(out var names);
+        parts.Add(new EventsPart(target, batches, names?.Count ?? 0));
+        if (names is not null)
+        {
+            parts.Add(target.Timeouts.CreateReplacement(target.Doozer, target.Path, names));
+        }
 
         // A state applies one event at a time. A mark's conditions already include its batch, which gives it the handler's room.
         if (commits.Find(static commit => commit.Mark is not null)?.Mark is { } mark)
         {
-            parts.Add(new MarkPart(doozer, mark));
+            parts.Add(new MarkPart(target.Doozer, mark));
         }
-        else if (FindCause(commits) is { } cause)
+        else if (batches.Find(static batch => batch.Cause is not null).Cause is { } cause)
         {
-            parts.Add(new HandlerRoom(doozer, cause));
+            parts.Add(new HandlerRoom(target.Doozer, cause));
         }
     }
 
-    public void AddParts(IDoozer doozer, List<WritePart> parts) => AddParts(doozer, commits, owner.RequireSameStoreAsync, parts);
+    public void OnCommitted() => commits.ForEach(static commit => commit.IsWritten = true);
 
-    public void OnFailed(Exception failure) => owner.OnWriteFailed(commits, failure);
+    public void OnFailed(Exception failure) => onFailed(commits, failure);
 
-    private static string? FindCause(List<StagedCommit> commits) =>
-        commits.SelectMany(static commit => commit.Batches).FirstOrDefault(static batch => batch.Cause is not null).Cause;
+    /// <summary>Returns the batches in their order, without the timeouts that a later commit replaces or cancels.</summary>
+    /// <param name="names">The names of the timeouts that change, and whether each is scheduled in the end, or null.</param>
+    private List<OutgoingBatch> Merge(out Dictionary<string, bool>? names)
+    {
+        names = null;
+        var batches = new List<OutgoingBatch>();
+        foreach (var commit in commits)
+        {
+            foreach (var name in commit.Names)
+            {
+                batches.RemoveAll(batch => batch.Name == name);
+                names ??= [];
+                names[name] = Array.Exists(commit.Batches, batch => batch.Name == name);
+            }
+
+            batches.AddRange(commit.Batches);
+        }
+
+        return batches;
+    }
 }

@@ -6,6 +6,9 @@ namespace Orleans.Doozer.Streaming;
 /// <param name="Generation">How often the state in memory had been replaced before the change.</param>
 internal sealed record StagedCommit(OutgoingBatch[] Batches, MarkChange? Mark, int Generation)
 {
+    /// <summary>Gets the names of the timeouts that the commit schedules or cancels.</summary>
+    public IReadOnlyList<string> Names { get; init; } = [];
+
     public bool IsWritten { get; set; }
 
     /// <summary>Gets or sets the error of the write that has carried the commit, which another call may have requested.</summary>

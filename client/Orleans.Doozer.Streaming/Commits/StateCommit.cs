@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.Doozer;
 using Orleans.Doozer.Streaming;
 using Orleans.Serialization;
 using Orleans.Streams;
@@ -15,13 +16,18 @@ public sealed class StateCommit
         + "the commit. Call commit.Publish instead.";
 
     private const int MaxDelayDays = 3650;
+    private const int MaxNameLength = 200;
 
     // A callback is synchronous, and a task that it starts may publish after the commit.
     [ThreadStatic]
     private static StateCommit? _running;
 
     private readonly IServiceProvider _services;
-    private readonly OrderedDictionary<BatchKey, (StreamAdapter Provider, List<object> Items)> _events = [];
+    private readonly List<Batch> _batches = [];
+
+    // A later event joins the last batch of its stream and time, unless a named one has followed that.
+    private readonly Dictionary<BatchKey, Batch> _open = [];
+    private readonly List<string> _names = [];
 
     private bool _isClosed;
     private bool _hasPlainPublication;
@@ -45,36 +51,55 @@ public sealed class StateCommit
     /// <exception cref="InvalidOperationException">The stream has another provider, or the callback has returned.</exception>
     public void Publish<T>(IAsyncStream<T> stream, T item, TimeSpan delay)
     {
-        ArgumentNullException.ThrowIfNull(stream);
-        ArgumentNullException.ThrowIfNull(item);
-        if (delay == Timeout.InfiniteTimeSpan || delay > TimeSpan.FromDays(MaxDelayDays))
-        {
-            throw new ArgumentOutOfRangeException(
-                nameof(delay),
-                delay,
-                $"The event was not published, because its delay is infinite or exceeds {MaxDelayDays} days. Pass a shorter "
-                    + "delay, or omit an event that is never due.");
-        }
+        var time = After(delay);
+        Add(name: null, stream, item, delay > TimeSpan.Zero ? time : default);
+    }
 
-        if (_isClosed)
-        {
-            throw new InvalidOperationException(
-                "The event was not published, because its commit has begun. Call Publish only within the commit's callback.");
-        }
+    /// <summary>
+    /// Adds an event that enters its stream at an instant, by the store's clock, and never earlier. It cannot be canceled. The
+    /// events of one stream and instant keep the order of their commits, and of these calls.
+    /// </summary>
+    /// <param name="stream">A stream that this grain got from a Doozer provider in the store of the state.</param>
+    /// <param name="item">The event, which is copied at once. Its class must exist until the event is delivered.</param>
+    /// <param name="due">The instant. If it has passed, the event enters its stream as soon as possible.</param>
+    /// <exception cref="ArgumentOutOfRangeException">The instant is more than 3,650 days away.</exception>
+    /// <exception cref="InvalidOperationException">The stream has another provider, or the callback has returned.</exception>
+    public void Publish<T>(IAsyncStream<T> stream, T item, DateTimeOffset due) => Add(name: null, stream, item, At(due));
 
-        var provider = FindProvider(stream);
+    /// <summary>
+    /// Schedules an event as a named timeout of the state. It replaces the state's earlier timeout of that name, and clearing the
+    /// state cancels it.
+    /// </summary>
+    /// <remarks>
+    /// A replacement or cancellation that commits before the due time is certain. After that time, the event may already be in its
+    /// stream, so its handler should compare the state's own deadline. A state has at most 16 timeouts.
+    /// </remarks>
+    /// <param name="name">Identifies the timeout within this state. It has at most 200 characters.</param>
+    /// <param name="stream">A stream that this grain got from a Doozer provider in the store of the state.</param>
+    /// <param name="item">The event, which is copied at once. Its class must exist until the event is delivered.</param>
+    /// <param name="due">The instant, by the store's clock. If it has passed, the event enters its stream as soon as possible.</param>
+    /// <exception cref="ArgumentOutOfRangeException">The instant is more than 3,650 days away.</exception>
+    /// <exception cref="InvalidOperationException">The stream has another provider, or the callback has returned.</exception>
+    public void Schedule<T>(string name, IAsyncStream<T> stream, T item, DateTimeOffset due) =>
+        Add(RequireName(name), stream, item, At(due));
 
-        // Orleans' copier would share the lists of an event that is marked as immutable, unlike OnNextAsync.
-        var serializer = _services.GetRequiredService<Serializer>();
-        var copy = serializer.Deserialize<object>(serializer.SerializeToArray<object>(item))!;
-        var key = new BatchKey(new(provider.Name, stream.StreamId), delay > TimeSpan.Zero ? delay : TimeSpan.Zero);
-        if (!_events.TryGetValue(key, out var batch))
-        {
-            batch = (provider, []);
-            _events.Add(key, batch);
-        }
+    /// <inheritdoc cref="Schedule{T}(string, IAsyncStream{T}, T, DateTimeOffset)" path="/summary|/remarks"/>
+    /// <param name="name">Identifies the timeout within this state. It has at most 200 characters.</param>
+    /// <param name="stream">A stream that this grain got from a Doozer provider in the store of the state.</param>
+    /// <param name="item">The event, which is copied at once. Its class must exist until the event is delivered.</param>
+    /// <param name="delay">The time from the start of the commit's write, by the store's clock.</param>
+    /// <exception cref="ArgumentOutOfRangeException">The delay is infinite, or exceeds 3,650 days.</exception>
+    /// <exception cref="InvalidOperationException">The stream has another provider, or the callback has returned.</exception>
+    public void Schedule<T>(string name, IAsyncStream<T> stream, T item, TimeSpan delay) =>
+        Add(RequireName(name), stream, item, After(delay));
 
-        batch.Items.Add(copy);
+    /// <summary>Cancels a named timeout of the state, if it has one. That is certain if it commits before the due time.</summary>
+    /// <exception cref="InvalidOperationException">The callback has returned.</exception>
+    public void Cancel(string name)
+    {
+        RequireName(name);
+        ThrowIfClosed();
+        Replace(name);
     }
 
     /// <summary>Rejects a publication in a commit's callback. The commit fails too, because the task is rarely awaited.</summary>
@@ -88,7 +113,7 @@ public sealed class StateCommit
     }
 
     /// <summary>Runs a callback, and serializes its events with the current request context.</summary>
-    internal static OutgoingBatch[] Collect(IServiceProvider services, Action<StateCommit> change)
+    internal static StagedCommit Collect(IServiceProvider services, Action<StateCommit> change, MarkChange? mark, int generation)
     {
         var commit = new StateCommit(services);
         var outer = _running;
@@ -108,16 +133,99 @@ public sealed class StateCommit
             throw new InvalidOperationException(PlainPublication);
         }
 
-        var batches = new OutgoingBatch[commit._events.Count];
+        var batches = new OutgoingBatch[commit._batches.Count];
         for (var index = 0; index < batches.Length; index++)
         {
-            var ((stream, delay), (provider, events)) = commit._events.GetAt(index);
+            var ((stream, time), name, provider, events) = commit._batches[index];
             var context = RequestContextExtensions.Export(services.GetRequiredService<DeepCopier>());
             using var span = StreamTracing.StartCreate(provider.Name, stream.StreamId, events.Count);
-            batches[index] = provider.CreateBatch(stream.StreamId, events, context) with { Delay = delay };
+            batches[index] = provider.CreateBatch(stream.StreamId, events, context) with { Time = time, Name = name };
         }
 
-        return batches;
+        return new(batches, mark, generation) { Names = commit._names };
+    }
+
+    private static string RequireName(string name)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(name.Length, MaxNameLength);
+        return name;
+    }
+
+    private static BatchTime After(TimeSpan delay)
+    {
+        if (delay == Timeout.InfiniteTimeSpan || delay > TimeSpan.FromDays(MaxDelayDays))
+        {
+            throw new ArgumentOutOfRangeException(
+                nameof(delay),
+                delay,
+                $"The event was not published, because its delay is infinite or exceeds {MaxDelayDays} days. Pass a shorter "
+                    + "delay, or omit an event that is never due.");
+        }
+
+        return new(Delay: delay > TimeSpan.Zero ? delay : TimeSpan.Zero);
+    }
+
+    private BatchTime At(DateTimeOffset due)
+    {
+        if (due - DoozerClock.Of(_services).GetUtcNow() > TimeSpan.FromDays(MaxDelayDays))
+        {
+            throw new ArgumentOutOfRangeException(
+                nameof(due),
+                due,
+                $"The event was not published, because it is due in more than {MaxDelayDays} days. Pass an earlier time, or omit "
+                    + "an event that is never due.");
+        }
+
+        // A batch's path has no negative time.
+        return new(Instant: due < DateTimeOffset.UnixEpoch ? DateTimeOffset.UnixEpoch : due);
+    }
+
+    private void Add<T>(string? name, IAsyncStream<T> stream, T item, BatchTime time)
+    {
+        ArgumentNullException.ThrowIfNull(stream);
+        ArgumentNullException.ThrowIfNull(item);
+        ThrowIfClosed();
+        var provider = FindProvider(stream);
+
+        // Orleans' copier would share the lists of an event that is marked as immutable, unlike OnNextAsync.
+        var serializer = _services.GetRequiredService<Serializer>();
+        var copy = serializer.Deserialize<object>(serializer.SerializeToArray<object>(item))!;
+        var key = new BatchKey(new(provider.Name, stream.StreamId), time);
+        if (name is not null)
+        {
+            Replace(name);
+            _open.Remove(key);
+            _batches.Add(new(key, name, provider, [copy]));
+            return;
+        }
+
+        if (!_open.TryGetValue(key, out var batch))
+        {
+            batch = new(key, Name: null, provider, []);
+            _open.Add(key, batch);
+            _batches.Add(batch);
+        }
+
+        batch.Items.Add(copy);
+    }
+
+    private void Replace(string name)
+    {
+        _batches.RemoveAll(batch => batch.Name == name);
+        if (!_names.Contains(name))
+        {
+            _names.Add(name);
+        }
+    }
+
+    private void ThrowIfClosed()
+    {
+        if (_isClosed)
+        {
+            throw new InvalidOperationException(
+                "The call has no effect, because its commit has begun. Use a commit only within its callback.");
+        }
     }
 
     private StreamAdapter FindProvider<T>(IAsyncStream<T> stream)
@@ -141,10 +249,12 @@ public sealed class StateCommit
         return adapter;
     }
 
-    private readonly record struct BatchKey(QualifiedStreamId Stream, TimeSpan Delay)
-    {
-        public bool Equals(BatchKey other) => Delay == other.Delay && StreamIdComparer.Instance.Equals(Stream, other.Stream);
+    private sealed record Batch(BatchKey Key, string? Name, StreamAdapter Provider, List<object> Items);
 
-        public override int GetHashCode() => HashCode.Combine(StreamIdComparer.Instance.GetHashCode(Stream), Delay);
+    private readonly record struct BatchKey(QualifiedStreamId Stream, BatchTime Time)
+    {
+        public bool Equals(BatchKey other) => Time == other.Time && StreamIdComparer.Instance.Equals(Stream, other.Stream);
+
+        public override int GetHashCode() => HashCode.Combine(StreamIdComparer.Instance.GetHashCode(Stream), Time);
     }
 }

@@ -26,9 +26,13 @@ internal sealed class StateCommitter : IJointState
     private readonly StateAccess _access;
     private readonly StateGuard _guard;
     private readonly GuardedState _state;
+    private readonly CommitTarget _target;
     private List<StagedCommit> _staged = [];
     private EventClaims? _claims;
     private int _generation;
+
+    // The state is known to exist until it is read or cleared again.
+    private int _storedGeneration = -1;
 
     /// <param name="activation">The activation.</param>
     /// <param name="storage">The state's storage.</param>
@@ -44,8 +48,9 @@ internal sealed class StateCommitter : IJointState
         _storage = storage as IDoozerGrainStorage ?? throw new InvalidOperationException(
             $"Nothing was written: {Subject} cannot be committed with events, because its storage is a "
             + $"{storage.GetType().Name}. Use a Doozer grain storage, without a decorator.");
-        _guard = StateGuard.Find(activation) ?? throw new InvalidOperationException(
+        var timeouts = activation.ActivationServices.GetService<StateTimeouts>() ?? throw new InvalidOperationException(
             $"Nothing was written: {Subject} cannot be committed on a silo without streams. Call AddDoozerStreams on this silo.");
+        _guard = StateGuard.Find(activation)!;
         _state = _storage.GetState(_guard, name);
         if (_state.Joint is not null)
         {
@@ -53,12 +58,14 @@ internal sealed class StateCommitter : IJointState
                 $"Nothing was written, because {Subject} is declared twice in one storage. Rename one of the two states.");
         }
 
+        _target = new(
+            _storage.Doozer, _storage.PathOf(activation.GrainId, name), activation.GrainId, timeouts, RequireSameStoreAsync);
         _state.Joint = this;
     }
 
     private string Subject => $"the {GrainText.Describe(_name, _activation.GrainId)}";
 
-    public Task CommitAsync(Action<StateCommit> change, Func<Task> write) => CommitAsync(change, mark: null, write);
+    public Task CommitAsync(Action<StateCommit> change, Func<Task> write) => CommitAsync(change, mark: null, absent: null, write);
 
     public async Task<bool> CommitOnceAsync(
         StreamSequenceToken? token, string? name, Action<StateCommit> change, Func<Task> write)
@@ -71,7 +78,7 @@ internal sealed class StateCommitter : IJointState
         await _events.WaitAsync();
         try
         {
-            var path = AppliedMarks.PathOf(store.Files, item.Batch, _storage.PathOf(_activation.GrainId, _name), name);
+            var path = AppliedMarks.PathOf(store.Files, item.Batch, _target.Path, name);
             if (!Reception.Current!.TryAddChange(path, item.Index, change) || await HasRivalAsync(name, item.Index))
             {
                 throw new InvalidOperationException(
@@ -80,12 +87,15 @@ internal sealed class StateCommitter : IJointState
                     + "unsubscribe if the grain has subscribed twice.");
             }
 
-            if (await ReadMarksAsync(store, item, path) is not { } mark)
+            var marks = ReadMarksAsync(store, item, path);
+            var absence = FindAbsenceAsync();
+            await Task.WhenAll(marks, absence);
+            if (await marks is not { } mark)
             {
                 return false;
             }
 
-            await CommitAsync(change, mark, write);
+            await CommitAsync(change, mark, await absence, write);
             return true;
         }
         finally
@@ -113,19 +123,19 @@ internal sealed class StateCommitter : IJointState
             throw failure;
         }
 
-        return new JointWrite(this, commits);
+        return new JointWrite(_target, commits, OnWriteFailed);
     }
 
     public void OnReplaced() => Interlocked.Increment(ref _generation);
 
     /// <summary>Rejects all further writes at once, because the next one can start before a caller sees the failure.</summary>
-    public void OnWriteFailed(List<StagedCommit> commits, Exception failure)
+    private void OnWriteFailed(List<StagedCommit> commits, Exception failure)
     {
         commits.ForEach(commit => commit.Failure = failure);
         Fail(failure);
     }
 
-    public async ValueTask RequireSameStoreAsync(StreamStore store)
+    private async ValueTask RequireSameStoreAsync(StreamStore store)
     {
         if (!await _storage.SharesStoreAsync(store.Client).ConfigureAwait(false))
         {
@@ -170,7 +180,45 @@ internal sealed class StateCommitter : IJointState
         return false;
     }
 
-    private async Task CommitAsync(Action<StateCommit> change, MarkChange? mark, Func<Task> write)
+    private async Task<AbsentState?> FindAbsenceAsync()
+    {
+        var generation = Volatile.Read(ref _generation);
+        if (_storedGeneration == generation)
+        {
+            return null;
+        }
+
+        var absent = await AbsentState.FindAsync(_target);
+        if (absent is null)
+        {
+            _storedGeneration = generation;
+        }
+
+        return absent;
+    }
+
+    /// <summary>Returns a function that determines whether the state has been assigned or changed since this call.</summary>
+    private Func<bool> WatchForChanges()
+    {
+        var state = _access.Get();
+        var bytes = _storage.Serialize(_activation.GrainId, _name, state);
+        return () =>
+        {
+            var current = _access.Get();
+            var isAssigned = state is not ValueType && !ReferenceEquals(state, current);
+            return isAssigned || !_storage.Serialize(_activation.GrainId, _name, current).Span.SequenceEqual(bytes.Span);
+        };
+    }
+
+    /// <summary>Commits the events and the mark alone. Returns false if the state, or its marks, have been written since.</summary>
+    private async Task<bool> TryCommitWithoutStateAsync(StagedCommit commit, AbsentState absent)
+    {
+        List<WritePart> parts = [absent];
+        new JointWrite(_target, [commit], OnWriteFailed).AddParts(parts);
+        return (await WriteLoop.CommitAsync(_target.Doozer, parts, CancellationToken.None)).Succeeded;
+    }
+
+    private async Task CommitAsync(Action<StateCommit> change, MarkChange? mark, AbsentState? absent, Func<Task> write)
     {
         await _commits.WaitAsync();
         StagedCommit? commit = null;
@@ -180,7 +228,14 @@ internal sealed class StateCommitter : IJointState
 
             // No other turn runs between the change and the staging of its events.
             var generation = Volatile.Read(ref _generation);
-            commit = new(StateCommit.Collect(_activation.ActivationServices, change), mark, generation);
+            var hasChanged = absent is null ? null : WatchForChanges();
+            commit = StateCommit.Collect(_activation.ActivationServices, change, mark, generation);
+            var createsNoState = hasChanged?.Invoke() == false && Array.TrueForAll(commit.Batches, static each => each.Name is null);
+            if (createsNoState && await TryCommitWithoutStateAsync(commit, absent!))
+            {
+                return;
+            }
+
             _staged.Add(commit);
             await write();
             if (!commit.IsWritten)

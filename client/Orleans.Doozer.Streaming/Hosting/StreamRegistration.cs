@@ -52,6 +52,9 @@ internal sealed record StreamRegistration(string Name)
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IOutgoingGrainCallFilter, FollowerCountFilter>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IOutgoingGrainCallFilter, ConflictOriginFilter>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigureGrainContextProvider, PublishingGrainGuards>());
+        services.TryAddSingleton(provider =>
+            new StateTimeouts(() => GetStores(provider).Select(static store => (store.Client.Store, store.Files))));
+        services.TryAddSingleton<IStateBelongings>(static provider => provider.GetRequiredService<StateTimeouts>());
         DeclaredStateFactory.AddTo(services);
         StateGuard.AddFilter(services);
         services.AddHostedService(provider => provider.GetRequiredService<BacklogMeter>());

@@ -1,5 +1,14 @@
 namespace Orleans.Doozer.Streaming;
 
+/// <summary>When a batch enters its queue: at once, after a delay, or at an instant.</summary>
+internal readonly record struct BatchTime(TimeSpan? Delay = null, DateTimeOffset? Instant = null)
+{
+    public bool IsScheduled => Delay is not null || Instant is not null;
+
+    /// <summary>Returns the due time, or null for a batch that is not scheduled. Only a delay needs the store's time.</summary>
+    public DateTimeOffset? DueAt(DateTimeOffset now) => Instant ?? now + Delay;
+}
+
 /// <summary>A serialized batch that is not published yet.</summary>
 /// <param name="Provider">Its provider.</param>
 /// <param name="Queue">The number of its queue.</param>
@@ -7,15 +16,15 @@ namespace Orleans.Doozer.Streaming;
 /// <param name="Cause">The path of the batch whose handler publishes it, or null.</param>
 internal readonly record struct OutgoingBatch(StreamAdapter Provider, int Queue, byte[] Plain, string? Cause)
 {
-    /// <summary>Gets how long the batch waits before it enters its queue.</summary>
-    public TimeSpan Delay { get; init; }
+    public BatchTime Time { get; init; }
 
-    public bool IsDelayed => Delay > TimeSpan.Zero;
+    /// <summary>Gets the name of the timeout, if the batch is one.</summary>
+    public string? Name { get; init; }
 
-    /// <summary>Returns the directory to which the batch is appended. Only a delayed one needs the store's time.</summary>
+    /// <summary>Returns the directory to which the batch is appended.</summary>
     public string DirectoryAt(DateTimeOffset now)
     {
         var files = Provider.Store.Files;
-        return IsDelayed ? DelayedBatches.DirectoryOf(files.Root, Queue, now + Delay) : files.QueueOf(Queue);
+        return Time.DueAt(now) is { } due ? DelayedBatches.DirectoryOf(files.Root, Queue, due) : files.QueueOf(Queue);
     }
 }

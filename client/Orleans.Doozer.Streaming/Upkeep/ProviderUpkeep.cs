@@ -28,11 +28,13 @@ internal sealed partial class ProviderUpkeep(IServiceProvider services, string p
     {
         var finder = services.GetRequiredKeyedService<SubscriptionFinder>(provider);
         var encryption = services.GetRequiredKeyedService<StreamEncryption>(provider);
+        var pointers = new PointerCleanup(Store.Client, Store.Files);
         Repeat("record its implicit subscribers", finder.RecordImplicitSubscribersAsync, Interval);
         Repeat("update its encryption", () => encryption.UpdateMarkerAsync(Survey.GetRoles(), _stopping.Token), Interval);
         Repeat("delete the records of removed events", CleanReasonsAsync, Interval);
         Repeat("delete the marks of delivered events", CleanMarksAsync, Interval);
-        Repeat("move its delayed events to their queues", MoveDelayedAsync, BusyInterval);
+        Repeat("delete the pointers of delivered timeouts", () => CleanPointersAsync(pointers), Interval);
+        Repeat("move its scheduled events to their queues", MoveDelayedAsync, BusyInterval);
         return Task.CompletedTask;
     }
 
@@ -47,6 +49,9 @@ internal sealed partial class ProviderUpkeep(IServiceProvider services, string p
             await new RecordCleanup(Store.Client, Store.Files).RunAsync(_stopping.Token).ConfigureAwait(false);
         }
     }
+
+    private Task CleanPointersAsync(PointerCleanup pointers) =>
+        Survey.GetRoles().IsCleaner(Survey.Self) ? pointers.RunAsync(_stopping.Token) : Task.CompletedTask;
 
     private async Task CleanMarksAsync()
     {

@@ -115,7 +115,7 @@ internal static class WriteClasses
     // A write that requires a queued batch helps to finish events which the store has already accepted.
     private static WriteClass OfStreamFile(WriteKind kind, string path, bool requiresQueuedBatch)
     {
-        if (kind == WriteKind.Append && DelayedBatches.Contains(path))
+        if (kind == WriteKind.Append && DelayedBatches.TakesRoom(path))
         {
             return requiresQueuedBatch ? WriteClass.DelayedHandlerPublication : WriteClass.DelayedPublication;
         }

@@ -42,16 +42,10 @@ internal static class DelayedBatches
     }
 
     /// <summary>Determines, without allocating, whether a path has the depth and the directory of a delayed batch.</summary>
-    public static bool Contains(string path)
-    {
-        if (!DoozerPath.IsAtOrBelow(path, OrleansFiles.Streams) || path.AsSpan().Count('/') != 6)
-        {
-            return false;
-        }
+    public static bool Contains(string path) => StreamFiles.IsTwoBelow(path, $"/{DirectoryName}");
 
-        var directory = path.AsSpan(0, path.LastIndexOf('/'));
-        return directory[..directory.LastIndexOf('/')].EndsWith($"/{DirectoryName}", StringComparison.Ordinal);
-    }
+    /// <summary>Determines whether a file takes the room of delayed batches, as the pointer of a named one does too.</summary>
+    public static bool TakesRoom(string path) => Contains(path) || TimeoutPointer.Contains(path);
 
     /// <summary>Returns the batch of a provider that is due first, or null if it has none.</summary>
     /// <param name="files">The provider.</param>

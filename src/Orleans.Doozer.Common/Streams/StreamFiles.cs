@@ -72,6 +72,20 @@ internal sealed class StreamFiles
     public static string? FindListedBatch(string path) =>
         path.EndsWith($"/{ListName}", StringComparison.Ordinal) ? FindMarkedBatch(path) : null;
 
+    /// <summary>Determines, without allocating, whether a path has the form <c>ROOT/DIRECTORY/*/*</c>.</summary>
+    /// <param name="path">The path.</param>
+    /// <param name="directory">The directory's name, after a slash.</param>
+    public static bool IsTwoBelow(string path, string directory)
+    {
+        if (!DoozerPath.IsAtOrBelow(path, OrleansFiles.Streams) || path.AsSpan().Count('/') != 6)
+        {
+            return false;
+        }
+
+        var parent = path.AsSpan(0, path.LastIndexOf('/'));
+        return parent[..parent.LastIndexOf('/')].EndsWith(directory, StringComparison.Ordinal);
+    }
+
     /// <summary>Returns the revision at which a batch was appended, which is its name, or null for another name.</summary>
     public static Revision? FindPublication(string batch)
     {

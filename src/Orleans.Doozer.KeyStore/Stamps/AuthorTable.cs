@@ -139,7 +139,7 @@ internal sealed class AuthorTable
             _bytes[number].StreamBytes += bytes;
         }
 
-        if (DelayedBatches.Contains(path))
+        if (DelayedBatches.TakesRoom(path))
         {
             _bytes[number].DelayedBytes += bytes;
         }

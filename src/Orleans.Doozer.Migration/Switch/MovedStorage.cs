@@ -8,6 +8,8 @@ internal sealed class MovedStorage(IGrainStorage doozer, CopyGate gate)
 {
     public IGrainStorage Inner => doozer;
 
+    public IDoozer Doozer => ((IDoozerGrainStorage)doozer).Doozer;
+
     public Task PassGateAsync(CancellationToken cancellationToken) => gate.RunAsync(() => Task.CompletedTask, cancellationToken);
 
     public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
@@ -31,6 +33,9 @@ internal sealed class MovedStorage(IGrainStorage doozer, CopyGate gate)
     // An unfinished copy may lack a state. The caller then asks its grain, which the gate fails.
     public Task<bool> MayHaveStatesAsync(string grainPrefix, DoozerRead read) =>
         gate.IsOpen ? ((IDoozerGrainStorage)doozer).MayHaveStatesAsync(grainPrefix, read) : Task.FromResult(true);
+
+    public ReadOnlyMemory<byte> Serialize(GrainId grain, string stateName, object? state) =>
+        ((IDoozerGrainStorage)doozer).Serialize(grain, stateName, state);
 
     public string PathOf(GrainId grain, string stateName) => ((IDoozerGrainStorage)doozer).PathOf(grain, stateName);
 

@@ -11,7 +11,7 @@ using Orleans.Storage;
 namespace Orleans.Doozer.Providers.Tests;
 
 /// <summary>Runs one <see cref="WriteCase"/> with the product's parts, on the product's state machine.</summary>
-internal sealed class WriteWorld : IJointWrite, IGrainStorageSerializer, IDisposable
+internal sealed class WriteWorld : IGrainStorageSerializer, IDisposable
 {
     public const string NewText = "new";
 
@@ -87,18 +87,8 @@ internal sealed class WriteWorld : IJointWrite, IGrainStorageSerializer, IDispos
             Encrypt = null,
         };
         List<StateCheck> checks = [.. Enumerable.Range(0, _case.Keys).Select(CreateCheck)];
-        return new StateWrite<string>(storage, State, _holder, checks, _case.IsCommit ? this : null).RunAsync(default);
+        return new StateWrite<string>(storage, State, _holder, checks, _case.IsCommit ? CreateCommit() : null).RunAsync(default);
     }
-
-    public void AddParts(IDoozer doozer, List<WritePart> parts)
-    {
-        var cause = _case.Handled == HandledBatch.None ? null : HandledPath;
-        var batches = Enumerable.Range(0, _case.Batches).Select(queue => new OutgoingBatch(_streams, queue, [1], cause));
-        Commit = new([.. batches], _case.Handled == HandledBatch.Mark ? Mark : null, Generation: 0);
-        JointWrite.AddParts(doozer, [Commit], static _ => default, parts);
-    }
-
-    public void OnFailed(Exception failure) => throw new NotSupportedException("only the storage reports a failure");
 
     public BinaryData Serialize<T>(T? input) => new($"{input}");
 
@@ -123,6 +113,15 @@ internal sealed class WriteWorld : IJointWrite, IGrainStorageSerializer, IDispos
         .AddKeyedSingleton(Provider, (services, _) =>
             new StreamEncryption(services.GetRequiredKeyedService<StreamStore>(Provider), NullLogger.Instance))
         .BuildServiceProvider();
+
+    private JointWrite CreateCommit()
+    {
+        var cause = _case.Handled == HandledBatch.None ? null : HandledPath;
+        var batches = Enumerable.Range(0, _case.Batches).Select(queue => new OutgoingBatch(_streams, queue, [1], cause));
+        Commit = new([.. batches], _case.Handled == HandledBatch.Mark ? Mark : null, Generation: 0);
+        var target = new CommitTarget(_client, State.Path, State.Grain!.Value, new(static () => []), static _ => default);
+        return new(target, [Commit], static (_, failure) => Assert.Fail($"only the storage reports a failure: {failure}"));
+    }
 
     private StateCheck CreateCheck(int key) => new(
         _view.Follower,
