@@ -10,6 +10,9 @@ public sealed class ReleasedTests : IAsyncLifetime
     private const string Remedy = "Restore each one that the release's manual shows, or that its nodes and clients exchange. "
         + "To record an intended break, see tests/System/Released/README.md.";
 
+    private static readonly StreamsSiloProcess.Account Ann = new("ann@example.com", new(0, false, null), 0, false, null);
+    private static readonly StreamsSiloProcess.Account Bob = new("bob@example.com", new(7, true, "ann"), 5, true, "pro");
+
     private readonly string _root = Directory.CreateTempSubdirectory("doozer-released-").FullName;
     private DoozerdProcess? _node;
 
@@ -84,6 +87,7 @@ public sealed class ReleasedTests : IAsyncLifetime
     [Theory]
     [InlineData("e7b5c49c")]
     [InlineData("1089e634")]
+    [InlineData("5356f0d8")]
     [Trait(Tier.Name, Tier.Ci)]
     public async Task Streams_WithRecordedData_DeliverTheQueuedAndTheFailedEvents(string commit)
     {
@@ -107,6 +111,7 @@ public sealed class ReleasedTests : IAsyncLifetime
 
     [Theory]
     [InlineData("1089e634")]
+    [InlineData("5356f0d8")]
     [Trait(Tier.Name, Tier.Ci)]
     public async Task Streams_WithARecordedMark_DoNotApplyItsEventAgain(string commit)
     {
@@ -120,7 +125,64 @@ public sealed class ReleasedTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("5356f0d8")]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task DelayedEvents_OfRecordedData_AreDeliveredOnlyWhenDue(string commit)
+    {
+        // That version was killed shortly before event 1 was due, and ten years before event 2.
+        var node = await StartAsync(commit);
+        await using var doozer = DoozerClient.Connect(node.Uri);
+        Task<string[]> ListDelayedAsync() =>
+            doozer.WalkAsync("/orleans-stream/orders/events/delayed/**").Select(file => file.Path).ToArrayAsync().AsTask();
+        var recorded = await ListDelayedAsync();
+        Assert.Equal(2, recorded.Length);
+
+        using var silo = new StreamsSiloProcess(node.Uri, _root);
+
+        await silo.WaitForAsync(["implicit/south/1"]);
+
+        // A stream keeps its order, so a premature event 2 would arrive before this one.
+        await silo.PublishAsync("implicit/south/3");
+        await silo.WaitForAsync(["implicit/south/3"]);
+        Assert.DoesNotContain("implicit/south/2", silo.Delivered);
+        Assert.Equal([recorded[1]], await ListDelayedAsync());
+    }
+
+    [Theory]
+    [InlineData("5356f0d8")]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task UniqueKey_OfRecordedStates_RefusesOnlyTheValuesThatTheyHave(string commit)
+    {
+        // Bob has given up former@example.com, whose fence remains.
+        var node = await StartAsync(commit);
+
+        using var silo = new StreamsSiloProcess(node.Uri, _root);
+
+        Assert.False(await silo.TrySaveAccountAsync("cy", Ann));
+        Assert.False(await silo.TrySaveAccountAsync("cy", Bob));
+        Assert.True(await silo.TrySaveAccountAsync("cy", Bob with { Email = "former@example.com" }));
+        Assert.True(await silo.TrySaveAccountAsync("ann", Ann with { Credit = 1 }));
+    }
+
+    [Theory]
+    [InlineData("5356f0d8")]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task States_WithOmittedMembers_AreReadAsWrittenByGrainsAndViews(string commit)
+    {
+        // Ann's file has only her address. Her record's parameters have other defaults than 0, false and null.
+        var node = await StartAsync(commit);
+
+        using var silo = new StreamsSiloProcess(node.Uri, _root);
+
+        var rows = await silo.ListAccountsAsync();
+        Assert.Equal([new("ann", Ann), new("bob", Bob)], rows.OrderBy(row => row.Name, StringComparer.Ordinal));
+        Assert.Equal(Ann, await silo.GetAccountAsync("ann"));
+        Assert.Equal(Bob, await silo.GetAccountAsync("bob"));
+    }
+
+    [Theory]
     [InlineData("1089e634")]
+    [InlineData("5356f0d8")]
     [Trait(Tier.Name, Tier.Ci)]
     public async Task ExpiringFiles_OfRecordedData_KeepTheirDeadlines(string commit)
     {
@@ -138,6 +200,7 @@ public sealed class ReleasedTests : IAsyncLifetime
 
     [Theory]
     [InlineData("1089e634")]
+    [InlineData("5356f0d8")]
     [Trait(Tier.Name, Tier.Ci)]
     public async Task Restore_OfARecordedBackup_HasTheFilesOfEveryStore(string commit)
     {

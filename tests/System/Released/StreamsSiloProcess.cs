@@ -39,11 +39,35 @@ internal sealed class StreamsSiloProcess : IDisposable
     /// <summary>Returns the numbers of the events that the prompt and the held ledger have applied.</summary>
     public Task<long[][]> ListLedgersAsync(string key) => GetAsync<long[][]>($"ledgers/{key}");
 
+    /// <summary>Publishes the event <c>NAMESPACE/KEY/NUMBER</c>.</summary>
+    public async Task PublishAsync(string id)
+    {
+        await WaitUntilListeningAsync();
+        using var response = await _client.PostAsync(new Uri($"publish/{id}", UriKind.Relative), content: null);
+        response.EnsureSuccessStatusCode();
+    }
+
+    /// <summary>Returns an account's state from its grain.</summary>
+    public Task<Account> GetAccountAsync(string name) => GetAsync<Account>($"accounts/{name}");
+
+    /// <summary>Returns the rows of the accounts' view.</summary>
+    public Task<AccountRow[]> ListAccountsAsync() => GetAsync<AccountRow[]>("accounts");
+
+    /// <summary>Replaces an account's state, and returns false if another account has its address.</summary>
+    public async Task<bool> TrySaveAccountAsync(string name, Account account)
+    {
+        await WaitUntilListeningAsync();
+        using var response = await _client.PutAsJsonAsync(new Uri($"accounts/{name}", UriKind.Relative), account);
+        return await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<bool>();
+    }
+
     public void Dispose()
     {
         _process.Dispose();
         _client.Dispose();
     }
+
+    private async Task WaitUntilListeningAsync() => await ListFailedAsync();
 
     private async Task<T> GetAsync<T>(string route)
         where T : class
@@ -65,4 +89,10 @@ internal sealed class StreamsSiloProcess : IDisposable
             return null;
         }
     }
+
+    public sealed record Account(string Email, Usage Usage, int Credit, bool IsActive, string? Plan);
+
+    public sealed record Usage(long Visits, bool HasOrdered, string? Referrer);
+
+    public sealed record AccountRow(string Name, Account Account);
 }
