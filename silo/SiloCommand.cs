@@ -22,11 +22,6 @@ internal static class SiloCommand
         EmbeddedSqlite.Register();
         var command = SiloCommandLine.Create();
         var result = command.Parse(args);
-        if (RemovedOptions.FindRefusal(result) is { } refusal)
-        {
-            return Fail(refusal, UsageError);
-        }
-
         if (result.Errors.Count > 0)
         {
             // The parser's error may name the wrong argument: it reads -attach as -a with the value "ttach".

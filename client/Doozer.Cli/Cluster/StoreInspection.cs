@@ -71,9 +71,7 @@ internal sealed class StoreInspection(string store, DateTimeOffset now)
 
         foreach (TokenState token in UsageAnswer.Parser.ParseFrom(response.Value).Tokens)
         {
-            // A node of an earlier release reports no projected use.
-            long projected = Math.Max(token.Bytes, token.ProjectedBytes);
-            Warnings.AddToken(token.Name, new(token.Bytes, projected, token.HasQuota ? token.Quota : null));
+            Warnings.AddToken(token.Name, new(token.Bytes, token.ProjectedBytes, token.HasQuota ? token.Quota : null));
         }
     }
 

@@ -149,7 +149,6 @@ internal sealed class JobClaim : IAsyncDisposable
             catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LimitExceeded && rejections < MaxRejections)
             {
                 // The history must not use up a quota that the completion needs, or the run would be repeated.
-                // Nodes of earlier releases also apply the rate to a completion, and ask for no retry.
                 var pause = rejections == 0 ? TimeSpan.Zero : RetryDelay;
                 rejections++;
                 lacksRoom |= exception.LacksRoom;

@@ -175,7 +175,7 @@ internal sealed class WatchMultiplexer(DoozerClientOptions options, RetryPolicy 
             else
             {
                 subscription.Next = Revision.Max(subscription.Next, reply.Next);
-                subscription.Publish(WatchPage.FindBoundary(reply.Status, reply.Next, reply.CompleteThrough));
+                subscription.Publish(reply.CompleteThrough);
             }
         }
 

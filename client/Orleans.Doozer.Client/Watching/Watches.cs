@@ -64,7 +64,7 @@ internal sealed class Watches(DoozerClientOptions options, RetryPolicy retryPoli
             var replies = PollAsync(source, glob, next, isCompacted, refused, cluster, cancellationToken);
             await foreach (var reply in replies.ConfigureAwait(false))
             {
-                yield return Track(new(reply.Events, WatchPage.FindBoundary(reply.Status, reply.Next, reply.CompleteThrough)));
+                yield return Track(new(reply.Events, reply.CompleteThrough));
 
                 // The cursor must not move backward, even if the node is lagging.
                 next = Revision.Max(next, reply.Next);

@@ -23,7 +23,7 @@ internal sealed class ProviderRoles(IReadOnlyDictionary<SiloAddress, ProviderRol
     public bool ForbidEncryption => IsComplete && !Has(ProviderRole.EncryptingReader);
 
     /// <summary>
-    /// Gets whether Orleans' ring assigns the queues, as in Preview 13. The ring includes silos that lack the provider.
+    /// Gets whether Orleans' ring assigns the queues, as in Preview 14. The ring includes silos that lack the provider.
     /// </summary>
     public bool UsesRing => !Has(ProviderRole.None);
 

@@ -177,11 +177,11 @@ public sealed record WalkReply(
 public sealed record RouteReply(
     [property: Id(0)] string Node, [property: Id(1)] string[] Nodes, [property: Id(2)] ReadStatus Status)
 {
-    /// <summary>Gets whether the store supports <see cref="WriteKind.Add"/>. The clients of Preview 12 need it set.</summary>
+    /// <summary>Gets whether the store supports <see cref="WriteKind.Add"/>. Without it, a TCP client does not wait in a listing.</summary>
     [Id(3)]
     public bool SupportsAdd { get; init; }
 
-    // The ID 4 is reserved, because the nodes of Preview 13 send a Boolean with it.
+    // The ID 4 is reserved, because it was used for a Boolean.
 
     /// <summary>Gets the node's limit on the values of one write, or 0 if the node is too old to report it.</summary>
     [Id(5)]

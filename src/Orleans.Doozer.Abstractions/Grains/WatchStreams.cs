@@ -45,8 +45,8 @@ public sealed record WatchStreamRequest(
     [property: Id(0)] Guid Stream, [property: Id(1)] TimeSpan MaxWait, [property: Id(2)] int Limit)
 {
     /// <summary>
-    /// Gets the <see cref="IPageObserver"/> to which the node may push pages ahead of its reply, if any. A released node, and one
-    /// that the request is forwarded to, only reply.
+    /// Gets the <see cref="IPageObserver"/> to which the node may push pages ahead of its reply, if any. A node that the request
+    /// is forwarded to only replies.
     /// </summary>
     [Id(3)]
     internal GrainId Observer { get; init; }

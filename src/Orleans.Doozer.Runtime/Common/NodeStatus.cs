@@ -151,9 +151,7 @@ public sealed record NodeStatus
     [field: Id(33)]
     public IReadOnlyList<string>? RegisterKeepers { get; init => field = SerializableList.From(value); }
 
-    /// <summary>Gets whether the files of this node's stores fill their share of its memory.</summary>
-    [Id(34)]
-    public bool IsMemoryFull { get; init; }
+    // The ID 34 is reserved, because the nodes of Preview 14 send a Boolean with it.
 
     /// <summary>Gets the memory that all stores need for their files. Versions that can be evicted do not count.</summary>
     [Id(50)]
@@ -243,7 +241,7 @@ public sealed record NodeStatus
     [Id(110)]
     internal string? WebUrl { get; init; }
 
-    /// <summary>Gets the voters that have not answered this node for several seconds; null from an older node.</summary>
+    /// <summary>Gets the voters that have not answered this node for several seconds.</summary>
     [Id(82)]
     internal string[]? UnreachablePeers { get; init; }
 
@@ -271,8 +269,8 @@ public sealed record NodeStatus
     [Id(95)]
     internal string? DataWarning { get; init; }
 
-    /// <summary>Gets whether the store has reached a limit. Older nodes report their memory only as a flag.</summary>
-    public bool IsStoreFull => IsMemoryFull || Usage.Fullest.IsFull;
+    /// <summary>Gets whether the store has reached a limit.</summary>
+    public bool IsStoreFull => Usage.Fullest.IsFull;
 
     /// <summary>Gets how full the store is.</summary>
     internal StoreCapacity Capacity => Usage.Reported;

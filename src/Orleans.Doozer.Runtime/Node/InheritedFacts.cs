@@ -30,7 +30,7 @@ internal static partial class InheritedFacts
         : status;
 
     /// <summary>Returns the facts in a peer's status, or null if it cannot tell.</summary>
-    /// <remarks>A peer of an earlier version reports only its own disk.</remarks>
+    /// <remarks>A peer's own disk counts even if its copy does not show that disk yet.</remarks>
     public static MemberFacts? From(NodeStatus? status) => status switch
     {
         { HasJoined: true, Journal: "sqlite" } => new(HasDisks: true, status.IsCallerStandby),

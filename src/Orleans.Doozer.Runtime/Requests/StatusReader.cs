@@ -44,7 +44,6 @@ internal sealed class StatusReader(ReplicaHost host, ReplicaServices services)
         var machine = host.Machine;
         var view = machine?.Current;
         var memory = services.Memory.Files;
-        var memoryUse = new StoreCapacity(CapacityResource.Memory, memory.RequiredBytes, memory.MaxDataBytes);
         var disk = host.DiskShare;
         var checksums = machine?.Checksums.Read();
         return new NodeStatus
@@ -91,9 +90,8 @@ internal sealed class StatusReader(ReplicaHost host, ReplicaServices services)
             HasAdoptedChecksum = host.Checksum.HasAdopted,
             VotersWanted = services.Options.VotersOf(host.Store),
             MaxBytes = services.Options.MaxStoreBytes,
-            IsMemoryFull = memoryUse.IsFull,
-            MemoryBytes = memoryUse.UsedBytes,
-            MaxMemoryBytes = memoryUse.LimitBytes,
+            MemoryBytes = memory.RequiredBytes,
+            MaxMemoryBytes = memory.MaxDataBytes,
             DiskBytes = disk.RequiredBytes,
             MaxDiskBytes = LimitOf(disk),
             NeedsDiskSpace = disk.NeedsDiskSpace,

@@ -67,7 +67,7 @@ public sealed class StatusCommandTests
     {
         await using MemberStore store = Three(out string[] addresses);
         store.Put(Orleans.Doozer.TokenLimits.PathOf("shop"), "quota=1");
-        var usage = new UsageAnswer { Tokens = { new TokenState { Name = "shop", Bytes = 2, Quota = 1 } } };
+        var usage = new UsageAnswer { Tokens = { new TokenState { Name = "shop", Bytes = 2, ProjectedBytes = 2, Quota = 1 } } };
         store.Before = (node, request) =>
             request.Verb == DoozerVerb.Usage && node == "NODE1" ? new Response { Value = usage.ToByteString() } : null;
 

@@ -29,8 +29,8 @@ internal sealed class Transport(
         /// <summary>The size of the writes that wait for their replies.</summary>
         protected int PendingBytes { get; private set; }
 
-        // One node answers like a released version, so that clients mix the new code paths with their fallbacks.
-        private bool IsReleased => _node == world.Nodes[0];
+        // One node neither pushes pages nor confirms a predecessor, so that clients mix those code paths with their fallbacks.
+        private bool UsesNoShortcuts => _node == world.Nodes[0];
 
         public Task<WriteReply> Write(WriteRequest request, CancellationToken cancellationToken) =>
             Call(async to =>
@@ -66,7 +66,7 @@ internal sealed class Transport(
             Call(async to =>
             {
                 var reply = await to.Reads.ListAsync(request, default);
-                return bugs.Apply(IsReleased ? reply with { BeforeExists = false } : reply);
+                return bugs.Apply(UsesNoShortcuts ? reply with { BeforeExists = false } : reply);
             });
 
         public Task<WalkReply> Walk(WalkRequest request, CancellationToken cancellationToken) =>
@@ -84,11 +84,7 @@ internal sealed class Transport(
         });
 
         public Task<WatchReply> Wait(WatchRequest request, CancellationToken cancellationToken) =>
-            Call(async to =>
-            {
-                var reply = await to.Store.WatchAsync(bugs.Apply(request, to.Store.Status.OldestRevision), default);
-                return IsReleased ? reply with { CompleteThrough = default } : reply;
-            });
+            Call(to => to.Store.WatchAsync(bugs.Apply(request, to.Store.Status.OldestRevision), default));
 
         public Task<WatchStreamChanged> Change(WatchStreamChange change) => Call(to =>
         {
@@ -109,7 +105,7 @@ internal sealed class Transport(
 
         private Task<WatchStreamReply> FollowOverOrleansAsync(WatchStreamRequest request) => Call(async to =>
         {
-            if (IsReleased || request.Observer.IsDefault)
+            if (UsesNoShortcuts || request.Observer.IsDefault)
             {
                 return await ReadPageAsync(to, request, sink: null);
             }
@@ -124,7 +120,7 @@ internal sealed class Transport(
         {
             var pushed = 0;
             var delivered = Task.CompletedTask;
-            var last = await Call(to => ReadPageAsync(to, request, IsReleased ? null : page => TryPush(to, page)));
+            var last = await Call(to => ReadPageAsync(to, request, UsesNoShortcuts ? null : page => TryPush(to, page)));
             await delivered;
             return last;
 
@@ -151,7 +147,7 @@ internal sealed class Transport(
         private async Task<WatchStreamReply> ReadPageAsync(NodeProcess node, WatchStreamRequest request, PageSink? sink)
         {
             var reply = await node.Store.Streams.FollowAsync(request, sink, default);
-            return bugs.Apply(IsReleased ? reply with { CompleteThrough = default } : reply);
+            return bugs.Apply(reply);
         }
 
         private async Task<T> Call<T>(Func<NodeProcess, Task<T>> call, int bytes = 0)

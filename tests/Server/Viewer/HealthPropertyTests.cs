@@ -133,7 +133,8 @@ public sealed class HealthPropertyTests
 
                 // A node with a bad disk tries to publish that, so a proposal stalls even without clients.
                 Accepted = isVoter && !_cluster.Coordinates ? _decided.Next : _decided,
-                IsMemoryFull = node == NodeCondition.LowMemory,
+                MemoryBytes = node == NodeCondition.LowMemory ? 64 << 20 : 0,
+                MaxMemoryBytes = 64 << 20,
                 IsDiskFull = node == NodeCondition.DiskFull,
                 IsDiskDamaged = node == NodeCondition.DiskDamaged,
                 IsDiskHung = node == NodeCondition.DiskHung,

@@ -107,8 +107,6 @@ public sealed class CommandTests(SharedNode shared)
     [InlineData("--nonsense", "x", "'--nonsense'")]
     [MemberData(nameof(FileAsDataDirectory))]
     [InlineData("-c", "no/name", "the cluster name")]
-    [InlineData("--restore", "backup", "'doozerd restore FILE'")]
-    [InlineData("--recover", "true", "'doozerd recover'")]
     public async Task Doozerd_InvalidUsage_FailsWithOneLine(string option, string value, string expected)
     {
         string[] listen = ["-l", $"127.0.0.1:{TestPorts.TakeForDoozerd(1)[0]}", "-w", "false"];

@@ -136,7 +136,9 @@ internal sealed class OriginalVerbs(WireConnection wire, TimeProvider time)
             answer.Next = change.Rev + 1;
         }
 
+        // The original protocol has no transactions, so each change is complete.
         answer.Revision = answer.Next - 1;
+        answer.CompleteThrough = answer.Revision;
         return new() { Value = answer.ToByteString(), Rev = answer.Changes.Count > 0 ? answer.Revision : 0 };
     }
 

@@ -372,7 +372,10 @@ public sealed class ClientWatchTests
         Task.FromResult(new WatchStreamReply(new(error, "scripted error", default, 0), [], default, 0));
 
     private static Task<WatchReply> Events(long next, params int[] revisions) => Task.FromResult(
-        new WatchReply(new(DoozerErrorCode.None, null, new(next - 1), 8), [.. revisions.Select(revision => Change($"/d/f@{revision}"))], new(next)));
+        new WatchReply(new(DoozerErrorCode.None, null, new(next - 1), 8), [.. revisions.Select(revision => Change($"/d/f@{revision}"))], new(next))
+        {
+            CompleteThrough = new(next - 1),
+        });
 
     private static DoozerEvent Change(string text)
     {

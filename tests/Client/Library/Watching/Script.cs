@@ -33,11 +33,14 @@ internal static class Script
 
     /// <summary>Creates a page of a stream that has reached the node's revision.</summary>
     public static WatchStreamReply Page(string changes, long next, long update = 1) =>
-        new(At(next - 1), Changes(changes), new(next), update);
+        new(At(next - 1), Changes(changes), new(next), update) { CompleteThrough = new(next - 1) };
 
-    /// <summary>Creates a page of the history. Without the node's revision, it is the last one.</summary>
+    /// <summary>Creates a page of the history. Without the node's revision, it is the last, which alone ends a transaction.</summary>
     public static WatchReply History(string changes, long next, long? revision = null) =>
-        new(At(revision ?? next - 1), Changes(changes), new(next));
+        new(At(revision ?? next - 1), Changes(changes), new(next))
+        {
+            CompleteThrough = revision >= next ? default : new(revision ?? next - 1),
+        };
 
     public static WatchReply History(DoozerErrorCode error) => new(Failure(error), [], default);
 

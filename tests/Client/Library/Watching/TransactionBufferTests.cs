@@ -2,7 +2,7 @@ using static Orleans.Doozer.Client.Tests.Watching.Script;
 
 namespace Orleans.Doozer.Client.Tests.Watching;
 
-/// <summary>Tests how the client finds the ends of transactions, and holds back their changes until then.</summary>
+/// <summary>Tests how the client holds back the changes of a transaction until its end.</summary>
 public sealed class TransactionBufferTests
 {
     private readonly TransactionBuffer _buffer = new();
@@ -27,12 +27,4 @@ public sealed class TransactionBufferTests
 
         Assert.False(_buffer.IsFull);
     }
-
-    [Theory]
-    [InlineData(9, 0, 9)]
-    [InlineData(7, 9, 9)]
-    [InlineData(10, 5, 5)]
-    [InlineData(11, 0, 0)]
-    public void Boundary_IsTheNodesRevision_OnlyIfThePageCoversIt(long revision, long reported, long expected) =>
-        Assert.Equal(expected, WatchPage.FindBoundary(At(revision), next: new(10), new(reported)).Value);
 }
