@@ -13,7 +13,7 @@ internal sealed class ReminderFiles(string serviceId)
 {
     public string Root { get; } = OrleansFiles.ServiceReminders(serviceId);
 
-    /// <summary>Gets the file whose read shows that the store answers. Preview 12 writes it, and nothing needs its content.</summary>
+    /// <summary>Gets the file whose read shows that the store answers. It need not exist.</summary>
     public string Probe => Root + "/changed";
 
     public string Of(GrainId grain) => OrleansFiles.GrainReminders(Root, grain.GetUniformHashCode(), grain.ToString());
