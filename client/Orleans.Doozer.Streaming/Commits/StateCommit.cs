@@ -72,7 +72,7 @@ public sealed class StateCommit
     /// </summary>
     /// <remarks>
     /// A replacement or cancellation that commits before the due time is certain. After that time, the event may already be in its
-    /// stream, so its handler should compare the state's own deadline. A state has at most 16 timeouts.
+    /// stream, so its handler checks whether it still applies. A state has at most 16 timeouts.
     /// </remarks>
     /// <param name="name">Identifies the timeout within this state. It has at most 200 characters.</param>
     /// <param name="stream">A stream that this grain got from a Doozer provider in the store of the state.</param>

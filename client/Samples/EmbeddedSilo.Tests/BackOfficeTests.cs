@@ -62,5 +62,29 @@ public sealed class BackOfficeTests
         Assert.Equal([OrderStatus.Paid, OrderStatus.Canceled], rows.OrderBy(row => row.Customer).Select(row => row.Status));
     }
 
+    [Fact]
+    public async Task Session_IsUsed_ExpiresOnly20MinutesAfterItsLastUse()
+    {
+        await using var cluster = await DoozerTestCluster.StartAsync(nodes: 1, options =>
+        {
+            options.ConfigureSilo = silo => silo
+                .AddDoozerGrainStorageAsDefault().AddDoozerGrainStorage("PubSubStore").AddDoozerStreams("events");
+            options.StartTimeout = TimeSpan.FromMinutes(2);
+        });
+        var session = cluster.ClusterClient.GetGrain<ISessionGrain>(Guid.NewGuid());
+        await session.StartAsync("ann");
+
+        Assert.Equal("ann", await UseAfterAsync(minutes: 15));
+        Assert.Equal("ann", await UseAfterAsync(minutes: 15));
+        Assert.Null(await UseAfterAsync(minutes: 21));
+
+        async Task<string?> UseAfterAsync(int minutes)
+        {
+            await cluster.DefaultStore.AdvanceTimeAsync(TimeSpan.FromMinutes(minutes));
+            await cluster.DefaultStore.WaitForStreamsAsync();
+            return await session.UseAsync();
+        }
+    }
+
     private sealed record AdminList(int Total, OrderRow[] Page);
 }

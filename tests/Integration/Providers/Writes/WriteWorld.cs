@@ -32,7 +32,7 @@ internal sealed class WriteWorld : IGrainStorageSerializer, IDisposable
     public WriteWorld(WriteCase parts)
     {
         _case = parts;
-        _client = ModelClient.Create(CommitAsync, path => Task.FromResult(View.GetEntry(path)));
+        _client = ModelClient.Create(CommitAsync, () => Task.FromResult(View));
         _services = CreateStreamServices(_client);
         _streams = new(_services, Provider);
         State = ScriptedView.StateOf(parts.HasLongName ? new('k', 300) : "own");
@@ -79,6 +79,17 @@ internal sealed class WriteWorld : IGrainStorageSerializer, IDisposable
     public static string FenceOf(int key) =>
         OrleansFiles.FenceFile("/grain/shop/Default", StableHash.ComputeHash(ValueOf(key)) % 1024);
 
+    public static ServiceProvider CreateStreamServices(IDoozer client) => new ServiceCollection()
+        .AddSingleton(client)
+        .AddSingleton(Batches.Serializer)
+        .AddKeyedSingleton(DoozerClock.ServiceKey, TimeProvider.System)
+        .Configure<ClusterOptions>(options => options.ServiceId = "shop")
+        .Configure<DoozerStreamOptions>(Provider, options => options.EncryptionKeys = Batches.Keys)
+        .AddKeyedSingleton(Provider, (services, _) => new StreamStore(services, Provider, cluster: null))
+        .AddKeyedSingleton(Provider, (services, _) =>
+            new StreamEncryption(services.GetRequiredKeyedService<StreamStore>(Provider), NullLogger.Instance))
+        .BuildServiceProvider();
+
     public Task RunAsync()
     {
         var storage = new DoozerGrainStorage(_client, _view.Follower.Source.Files, this, null!, _view.Time)
@@ -102,17 +113,6 @@ internal sealed class WriteWorld : IGrainStorageSerializer, IDisposable
     }
 
     private static string ValueOf(int key) => $"value {key}";
-
-    private static ServiceProvider CreateStreamServices(IDoozer client) => new ServiceCollection()
-        .AddSingleton(client)
-        .AddSingleton(Batches.Serializer)
-        .AddKeyedSingleton(DoozerClock.ServiceKey, TimeProvider.System)
-        .Configure<ClusterOptions>(options => options.ServiceId = "shop")
-        .Configure<DoozerStreamOptions>(Provider, options => options.EncryptionKeys = Batches.Keys)
-        .AddKeyedSingleton(Provider, (services, _) => new StreamStore(services, Provider, cluster: null))
-        .AddKeyedSingleton(Provider, (services, _) =>
-            new StreamEncryption(services.GetRequiredKeyedService<StreamStore>(Provider), NullLogger.Instance))
-        .BuildServiceProvider();
 
     private JointWrite CreateCommit()
     {

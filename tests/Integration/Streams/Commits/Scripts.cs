@@ -23,6 +23,8 @@ internal sealed class Scripts : IOutgoingGrainCallFilter
 
     public ConcurrentQueue<DoozerTransaction> Sent { get; } = [];
 
+    public Func<DoozerTransaction, Task> BeforeEachTransaction { get; set; } = static _ => Task.CompletedTask;
+
     public static Scripts Of(IServiceProvider services) => services.GetRequiredService<Scripts>();
 
     /// <summary>Runs a step before the next transaction with a state and further changes is sent.</summary>
@@ -43,6 +45,7 @@ internal sealed class Scripts : IOutgoingGrainCallFilter
     {
         var transactions = Array.ConvertAll(FindWrites(context), write => write.Transaction);
         Array.ForEach(transactions, Sent.Enqueue);
+        await Task.WhenAll(transactions.Select(BeforeEachTransaction));
         var isCommit = Array.Exists(transactions, IsCommit);
         if (isCommit && Interlocked.Exchange(ref _beforeCommit, null) is { } before)
         {

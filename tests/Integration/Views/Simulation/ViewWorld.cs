@@ -49,7 +49,7 @@ internal sealed class ViewWorld
         Random = new(seed);
         Bug = bug;
         _store = new(this);
-        _client = ModelClient.Create(CommitAsync, path => Task.FromResult(_store.View.GetEntry(path)));
+        _client = ModelClient.Create(CommitAsync, () => Task.FromResult(_store.View));
         _silos = [StartSilo(), StartSilo(), StartSilo()];
     }
 
