@@ -161,7 +161,7 @@ public static class DoozerProviderExtensions
             return new DoozerGrainStorage(
                 store.GetClient(provider),
                 new(provider.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId, storage),
-                options.GrainStorageSerializer,
+                StateJson.Correct(options.GrainStorageSerializer, provider),
                 provider.GetRequiredService<IActivatorProvider>(),
                 DoozerClock.Of(provider))
             {

@@ -6,8 +6,9 @@ namespace Orleans.Doozer;
 internal static class StateSerializerExtensions
 {
     /// <summary>
-    /// Serializes a state. Orleans' default serializer writes into a pooled stream here, because it otherwise builds two UTF-16
-    /// copies first. The streaming method of another serializer might yield, while the grain could change its state.
+    /// Serializes a state. Orleans' JSON serializer, which a storage keeps if it has settings of its own, writes into a pooled
+    /// stream here, because it otherwise builds two UTF-16 copies first. <see cref="StateJson"/> always does. The streaming
+    /// method of another serializer might yield, while the grain could change its state.
     /// </summary>
     public static ReadOnlyMemory<byte> SerializeToBytes<T>(this IGrainStorageSerializer serializer, T state)
     {
