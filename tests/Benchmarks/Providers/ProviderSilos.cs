@@ -42,7 +42,7 @@ internal sealed class ProviderSilos(ProviderSystem system, string connection, St
         }
 
         var states = _silos[0].Services.GetRequiredService<IDoozer>()
-            .WalkAsync("/grain/**", cancellationToken: cancellationToken);
+            .WalkAsync("/grain/*/*/*/*", cancellationToken: cancellationToken);
         return await states.Select(state => state.Path.Length + state.Value.Length).AverageAsync(cancellationToken);
     }
 

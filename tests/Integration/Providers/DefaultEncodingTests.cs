@@ -25,7 +25,7 @@ public sealed class DefaultEncodingTests
         await cluster.Node(0).Silo.ServiceProvider.GetRequiredKeyedService<IGrainStorage>("carts")
             .WriteStateAsync("state", GrainId.Parse("cart/1"), new GrainState<string>(text));
 
-        var file = await cluster.Client.WalkAsync("/grain/*/carts/**").SingleAsync();
+        var file = await cluster.Client.WalkAsync("/grain/*/carts/*/*").SingleAsync();
         Assert.Equal(isSmall, file.Value.Length < text.Length);
         Assert.Equal($"\"{text}\"", Encoding.UTF8.GetString(file.DecodeValue(keys).Span));
 
@@ -60,7 +60,7 @@ public sealed class DefaultEncodingTests
         await cluster.Node(0).Silo.ServiceProvider.GetRequiredKeyedService<IGrainStorage>("photos")
             .WriteStateAsync("state", GrainId.Parse("photo/1"), new GrainState<byte[]>(photo));
 
-        var file = await cluster.Client.WalkAsync("/grain/*/photos/**").SingleAsync();
+        var file = await cluster.Client.WalkAsync("/grain/*/photos/*/*").SingleAsync();
         Assert.Equal(isCompressed, ValueCodec.IsCompressed(file.Value.Span));
 
         void Configure(DoozerGrainStorageOptions storage) => storage.Compress = compress;

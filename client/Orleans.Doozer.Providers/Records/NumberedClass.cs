@@ -1,5 +1,5 @@
-using System.Reflection;
 using Newtonsoft.Json.Serialization;
+using Orleans.Doozer.StateSerialization;
 
 namespace Orleans.Doozer;
 
@@ -12,12 +12,12 @@ internal sealed record AcceptedMember(Type Class, string Name);
 /// <param name="Class">The class, without type arguments.</param>
 /// <param name="Members">Those members.</param>
 /// <param name="StoredNames">All names in the JSON of an object that has them.</param>
-internal sealed record StoredClass(Type Class, List<StoredMember> Members, string[] StoredNames)
+internal sealed record NumberedClass(Type Class, List<NumberedMember> Members, string[] StoredNames)
 {
     /// <summary>Lists such classes among a type, its base classes, and the types that their members declare.</summary>
-    public static List<StoredClass> ListReachable(Type root, IContractResolver resolver, IReadOnlyList<AcceptedMember> accepted)
+    public static List<NumberedClass> ListReachable(Type root, IContractResolver resolver, IReadOnlyList<AcceptedMember> accepted)
     {
-        var classes = new List<StoredClass>();
+        var classes = new List<NumberedClass>();
         var seen = new HashSet<Type> { root };
         var pending = new Queue<Type>([root]);
         while (pending.TryDequeue(out var type))
@@ -55,16 +55,16 @@ internal sealed record StoredClass(Type Class, List<StoredMember> Members, strin
         contract.Properties.Where(static property => !property.Ignored);
 
     // Each level of a hierarchy numbers its members separately.
-    private static IEnumerable<StoredClass> Describe(JsonObjectContract contract, IReadOnlyList<AcceptedMember> accepted)
+    private static IEnumerable<NumberedClass> Describe(JsonObjectContract contract, IReadOnlyList<AcceptedMember> accepted)
     {
         string[] names = [.. ListStored(contract).Select(static property => property.PropertyName!)];
         return
             from property in ListStored(contract)
             let id = FindId(contract, property)
-            where id is not null && IsApplications(property.DeclaringType!)
-            group new StoredMember(id, property.PropertyName!, accepted.Any(each => Matches(each, property)))
+            where id is not null && property.DeclaringType?.IsApplications() == true
+            group new NumberedMember(id, property.PropertyName!, accepted.Any(each => Matches(each, property)))
                 by DefinitionOf(property.DeclaringType!) into level
-            select new StoredClass(level.Key, [.. level], names);
+            select new NumberedClass(level.Key, [.. level], names);
     }
 
     // The parameters of a record have IDs of their own.
@@ -101,10 +101,4 @@ internal sealed record StoredClass(Type Class, List<StoredMember> Members, strin
     }
 
     private static Type DefinitionOf(Type type) => type.IsConstructedGenericType ? type.GetGenericTypeDefinition() : type;
-
-    // An application could not correct a class of Orleans.
-    private static bool IsApplications(Type type) =>
-        !type.Assembly.FullName!.StartsWith("Orleans.", StringComparison.Ordinal)
-        || type.Assembly.GetCustomAttribute<AssemblyCompanyAttribute>()?.Company.StartsWith("Microsoft", StringComparison.Ordinal)
-            != true;
 }
