@@ -24,7 +24,7 @@ internal sealed record ViewedState(DoozerGrainStorage Storage, DoozerClient Clie
             throw Refuse("it is an interface, is abstract or generic, or is no grain. Name a concrete grain class");
         }
 
-        var states = StateDeclaration.List(grain).Where(static state => state.Class == typeof(TState)).ToList();
+        var states = GrainStateSlot.List(grain).Where(static state => state.Class == typeof(TState)).ToList();
         if (states is not [var declared])
         {
             throw Refuse($"it has {states.Count} states of the type {typeof(TState)}. It needs exactly one, as Grain<T> or as an "
@@ -56,14 +56,14 @@ internal sealed record ViewedState(DoozerGrainStorage Storage, DoozerClient Clie
         services.GetRequiredService<IOptions<GrainTypeOptions>>().Value.Classes;
 
     private static IEnumerable<GrainType> ListRivals(
-        IServiceProvider services, GrainType type, StateDeclaration declared, IGrainStorage? storage)
+        IServiceProvider services, GrainType type, GrainStateSlot declared, IGrainStorage? storage)
     {
         var resolver = services.GetRequiredService<GrainTypeResolver>();
         return
             from grain in ListGrainClasses(services)
             let other = resolver.GetGrainType(grain)
             where $"{other}".StartsWith($"{type}/", StringComparison.Ordinal)
-            where StateDeclaration.List(grain).Any(state => state.Name == declared.Name && state.FindStorage(services) == storage)
+            where GrainStateSlot.List(grain).Any(state => state.Name == declared.Name && state.FindStorage(services) == storage)
             select other;
     }
 
