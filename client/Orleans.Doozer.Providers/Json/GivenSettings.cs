@@ -1,3 +1,4 @@
+using System.Net;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;
 
@@ -18,6 +19,12 @@ internal sealed class GivenSettings(JsonSerializer serializer)
     /// <summary>Returns the converter that Json.NET chooses for a type.</summary>
     public JsonConverter? FindConverter(Type type)
     {
+        // Constants such as IPAddress.Loopback have a subclass, for which Orleans has no converter.
+        if (type.IsSubclassOf(typeof(IPAddress)))
+        {
+            return FindConverter(typeof(IPAddress));
+        }
+
         var contract = Resolver.ResolveContract(type);
         return contract.Converter
             ?? serializer.Converters.FirstOrDefault(converter => converter.CanConvert(type))

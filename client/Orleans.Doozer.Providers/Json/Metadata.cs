@@ -17,6 +17,10 @@ internal static class Metadata
     /// <summary>Lists the members of an object that have their type's default value, and cannot be written with it.</summary>
     public const string Defaults = "$defaults";
 
+    /// <summary>Lists the members that hold an earlier member's list: each one's name, then the earlier one's
+    /// object ID and name.</summary>
+    public const string Shared = "$shared";
+
     /// <summary>Separates the new ID of an object that is written again from its first ID, as in <c>9=5</c>.</summary>
     public const char Repeats = '=';
 }

@@ -45,6 +45,9 @@ internal abstract class CollectionKind
 
     public static int Count(object collection) => ((IEnumerable)collection).Cast<object>().Count();
 
+    public static bool HaveSameItems(object first, object second) =>
+        ((IEnumerable)first).Cast<object>().SequenceEqual(((IEnumerable)second).Cast<object>());
+
     public abstract bool IsMutable(object collection);
 
     /// <summary>Removes the items of a collection, if it is mutable.</summary>

@@ -51,6 +51,7 @@ internal static class MethodBodies
         var passed = constructors.SelectMany(each => each.GetParameters()).Select(parameter => parameter.ParameterType);
         var obtained = constructors.SelectMany(Read).Select(step => step.Operand switch
         {
+            MethodInfo getter when getter.DeclaringType == owner && FindReturnedField(getter) is not null => null,
             MethodInfo method => method.ReturnType,
             FieldInfo other when other.IsStatic || other.DeclaringType != owner => other.FieldType,
             _ => null,

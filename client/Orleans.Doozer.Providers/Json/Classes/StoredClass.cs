@@ -28,7 +28,7 @@ internal sealed class StoredClass
         }
 
         var isStrict = (given.MissingMemberHandling ?? settings.Serializer.MissingMemberHandling) == MissingMemberHandling.Error;
-        CanListZeros = !isStrict && given.ExtensionDataSetter is null;
+        AllowsMetadata = !isStrict && given.ExtensionDataSetter is null;
         foreach (var (index, member) in Members.Index())
         {
             member.Index = index;
@@ -53,8 +53,8 @@ internal sealed class StoredClass
 
     public InitialValues? Initial { get; }
 
-    /// <summary>Gets a value indicating whether Orleans' serializer ignores <see cref="Metadata.Defaults"/> here.</summary>
-    public bool CanListZeros { get; }
+    /// <summary>Gets a value indicating whether Orleans' serializer ignores names that are not members here.</summary>
+    public bool AllowsMetadata { get; }
 
     /// <summary>Gets a value indicating whether a constructor or a setter can change a value that was read.</summary>
     public bool HasCode { get; }
@@ -70,11 +70,24 @@ internal sealed class StoredClass
     public HashSet<FieldInfo> FindUnstoredFields(StoredMember member) => FindFieldsBehind(member, _ => true);
 
     /// <summary>Determines whether the application has left it to Orleans' defaults to omit a member's zero.</summary>
-    public bool CorrectsZero(StoredMember member) =>
-        _settings.CorrectsDefaults
-        && member.Kind is not (MemberKind.Computed or MemberKind.Filled)
-        && member.Given.DefaultValueHandling is null
-        && (member.Zero is not null || (member.Given.NullValueHandling ?? Given.ItemNullValueHandling) is null);
+    public bool CorrectsZero(StoredMember member)
+    {
+        if (member.Kind is MemberKind.Computed or MemberKind.Filled)
+        {
+            return false;
+        }
+
+        var isAtDefault = _settings.CorrectsDefaults && member.Given.DefaultValueHandling is null;
+        if (member.Zero is not null)
+        {
+            return isAtDefault;
+        }
+
+        // Each of the two settings omits a null.
+        var defaults = member.Given.DefaultValueHandling ?? _settings.Serializer.DefaultValueHandling;
+        var nulls = member.Given.NullValueHandling ?? Given.ItemNullValueHandling;
+        return (isAtDefault || defaults == DefaultValueHandling.Include) && nulls != NullValueHandling.Ignore;
+    }
 
     private static Func<object>? FindCreator(JsonObjectContract given)
     {
@@ -131,7 +144,7 @@ internal sealed class StoredClass
         }
 
         // A plain null may be from a build in which the member was nullable, and then leaves the initial value.
-        return CanListZeros && IsDeclaredNotNull(member);
+        return AllowsMetadata && IsDeclaredNotNull(member);
     }
 
     private bool IsAlwaysWritten(StoredMember member)
@@ -143,7 +156,7 @@ internal sealed class StoredClass
 
         if (CorrectsZero(member))
         {
-            return CanListZeros || !member.ListsZero;
+            return AllowsMetadata || !member.ListsZero;
         }
 
         var serializer = _settings.Serializer;

@@ -17,6 +17,13 @@ internal sealed class ObjectRead(
     private List<(string Name, object? Value)>? _extensionData;
     private bool _offersInitialValue;
 
+    private enum Turn
+    {
+        Values,
+        Views,
+        Zeros,
+    }
+
     public object Target => target;
 
     public bool IsConstructed { get; private set; } = isConstructed;
@@ -111,8 +118,9 @@ internal sealed class ObjectRead(
 
         if (_values is not null)
         {
-            AssignWaitingValues(zeros: false);
-            AssignWaitingValues(zeros: true);
+            AssignWaitingValues(Turn.Values);
+            AssignWaitingValues(Turn.Views);
+            AssignWaitingValues(Turn.Zeros);
             UndoChangesByCode();
         }
 
@@ -128,8 +136,17 @@ internal sealed class ObjectRead(
         && (stored.Constructor is not { MatchesAll: true } constructor
             || Array.TrueForAll(constructor.Arguments, argument => argument.Given.Writable));
 
-    private static bool HasSameItems(object first, object second) =>
-        ((IEnumerable)first).Cast<object>().SequenceEqual(((IEnumerable)second).Cast<object>());
+    private static Turn FindTurn(StoredMember member, object? value)
+    {
+        if (member.IsZero(value))
+        {
+            return Turn.Zeros;
+        }
+
+        var isReadOnly = value is not null && CollectionKind.Of(value.GetType())?.IsMutable(value) == false;
+        var isView = member.Kind == MemberKind.Restored && isReadOnly;
+        return isView ? Turn.Views : Turn.Values;
+    }
 
     private object? TakeInitialValue(Type stored)
     {
@@ -191,7 +208,7 @@ internal sealed class ObjectRead(
         }
     }
 
-    private void AssignWaitingValues(bool zeros)
+    private void AssignWaitingValues(Turn turn)
     {
         foreach (var member in type.Members)
         {
@@ -200,7 +217,7 @@ internal sealed class ObjectRead(
                 continue;
             }
 
-            if (TryGet(member, out var value) && member.IsZero(value) == zeros && MustWait(member, value))
+            if (TryGet(member, out var value) && MustWait(member, value) && FindTurn(member, value) == turn)
             {
                 Assign(member, value);
             }
@@ -258,7 +275,7 @@ internal sealed class ObjectRead(
 
         if (!kind.IsMutable(current))
         {
-            return member.Kind == MemberKind.Restored && value is IEnumerable && HasSameItems(current, value);
+            return member.Kind == MemberKind.Restored && value is IEnumerable && CollectionKind.HaveSameItems(current, value);
         }
 
         var isOwn = member.Kind == MemberKind.Filled || (_waitsForConstructor && IsOwnAfterConstructor(member));

@@ -35,7 +35,8 @@ internal sealed class ReadingResolver(JsonSerializer serializer) : CopyingResolv
             contract.Properties.AddProperty(Copy(ignored));
         }
 
-        contract.Properties.AddProperty(CreateZeroList(type));
+        contract.Properties.AddProperty(CreateList(type, Metadata.Defaults, new ZeroList(type)));
+        contract.Properties.AddProperty(CreateList(type, Metadata.Shared, new SharedListLinks(type, this)));
         SetLifecycle(contract, type);
     }
 
@@ -84,15 +85,15 @@ internal sealed class ReadingResolver(JsonSerializer serializer) : CopyingResolv
         }
     }
 
-    private static JsonProperty CreateZeroList(StoredClass type) => new()
+    private static JsonProperty CreateList(StoredClass type, string name, IValueProvider value) => new()
     {
-        PropertyName = Metadata.Defaults,
+        PropertyName = name,
         PropertyType = typeof(string[]),
         DeclaringType = type.Type,
         Writable = true,
         Required = Required.Default,
         DefaultValueHandling = DefaultValueHandling.Ignore,
-        ValueProvider = new ZeroList(type),
+        ValueProvider = value,
     };
 
     private void SetLifecycle(JsonObjectContract contract, StoredClass type)
@@ -168,7 +169,8 @@ internal sealed class ReadingResolver(JsonSerializer serializer) : CopyingResolv
         }
 
         var handling = property.ObjectCreationHandling ?? Settings.Serializer.ObjectCreationHandling;
-        var mayReuse = member is { IsScalar: false, Given.Readable: true } && handling != ObjectCreationHandling.Replace;
+        var isReplaced = handling == ObjectCreationHandling.Replace && member.Kind == MemberKind.Settable;
+        var mayReuse = member is { IsScalar: false, Given.Readable: true } && !isReplaced;
         var shouldRead = property.ShouldDeserialize;
         property.ShouldDeserialize = target =>
         {

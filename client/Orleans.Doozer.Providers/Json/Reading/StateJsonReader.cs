@@ -14,6 +14,7 @@ internal sealed class StateJsonReader : JsonTextReader
     private readonly Dictionary<string, object> _objects = [];
     private readonly bool _findsRepeats;
     private HashSet<object>? _used;
+    private List<Action>? _finally;
     private Step _step;
     private string? _repeated;
 
@@ -56,7 +57,9 @@ internal sealed class StateJsonReader : JsonTextReader
         _current = this;
         try
         {
-            return serializer.Deserialize(this, type);
+            var state = serializer.Deserialize(this, type);
+            _finally?.ForEach(action => action());
+            return state;
         }
         finally
         {
@@ -139,6 +142,13 @@ internal sealed class StateJsonReader : JsonTextReader
     {
         _used ??= new(ReferenceEqualityComparer.Instance);
         return _used.Add(value);
+    }
+
+    /// <summary>Defers an action until all objects are complete.</summary>
+    public void Finally(Action action)
+    {
+        _finally ??= [];
+        _finally.Add(action);
     }
 
     public void AddObject(string id, object value) => _objects[FindFirstId(id)] = value;

@@ -41,7 +41,7 @@ internal sealed class Claims(ProvenClaims? proven)
         }
     }
 
-    /// <summary>Returns the claim that best explains why a read failed within some members, starting with the innermost.</summary>
+    /// <summary>Returns the claim that best explains a read that failed in some members, the innermost first.</summary>
     public Claim Blame(IEnumerable<StoredMember> failed)
     {
         var claims = _counts!.Keys.OrderBy(claim => claim.Risk == Risk.ClassName).ToList();

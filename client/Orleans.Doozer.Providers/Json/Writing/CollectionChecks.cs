@@ -48,7 +48,8 @@ internal static class CollectionChecks
         {
             var name = $"{type.Spell()}.{member.Name}";
             var provider = new ReflectionValueProvider(member);
-            yield return (writer, value) => writer.Claim(Risk.CollectionMember, name, Digest.Of(provider.GetValue(value), settings));
+            yield return (writer, value) =>
+                writer.Claim(Risk.CollectionMember, name, Digest.Of(provider.GetValue(value), settings));
         }
     }
 

@@ -68,7 +68,9 @@ internal static class ObjectChecks
 
     private static IEnumerable<FieldInfo> ListUnstoredFields(StoredClass type)
     {
-        var accessors = type.Members.Select(member => member.Info).OfType<PropertyInfo>().SelectMany(each => each.GetAccessors(true));
+        var accessors = type.Members.Select(member => member.Info)
+            .OfType<PropertyInfo>()
+            .SelectMany(property => property.GetAccessors(nonPublic: true));
         return type.Type.ListOwnLevels()
             .SelectMany(level => level.GetFields(TypeOrigin.Declared))
             .Except(type.Members.Select(member => member.Field).OfType<FieldInfo>())

@@ -35,6 +35,8 @@ internal sealed class StateJsonWriter : JsonTextWriter
 
     public IReferenceResolver References { get; }
 
+    public SharedLists? Lists { get; private set; }
+
     public HashSet<Type> Classes { get; } = [];
 
     /// <summary>Gets the innermost member that is being written, or null for the root and its items.</summary>
@@ -70,10 +72,15 @@ internal sealed class StateJsonWriter : JsonTextWriter
     public bool IsValueOfMember(object value) => _open is [.., var last] && ReferenceEquals(last.Value, value);
 
     /// <summary>Determines whether what is being written lies inside a value.</summary>
-    public bool IsInside(object value)
+    public bool IsInside(object value) => _open.SkipLast(1).Any(open => ReferenceEquals(open.Value, value));
+
+    public void NoteList(object owner, StoredMember member, object list)
     {
-        var index = _open.FindIndex(open => ReferenceEquals(open.Value, value));
-        return index >= 0 && _open[index].Depth < Top;
+        if (Readers.HasFlag(Readers.Corrected) && References is WrittenObjects objects)
+        {
+            Lists ??= new(objects);
+            Lists.Note(owner, member, list);
+        }
     }
 
     /// <summary>Notes that the JSON names a class. The storage itself checks that the declared one can be read.</summary>

@@ -52,7 +52,7 @@ internal sealed class WritingResolver : CopyingResolver
     protected override void Correct(JsonObjectContract contract, JsonObjectContract given)
     {
         var type = new StoredClass(given, Settings);
-        foreach (var member in type.Members.Where(member => member.Given.DeclaringType is not null || member.Given.Readable))
+        foreach (var member in type.Members.Where(member => member.Given != member.Parameter))
         {
             contract.Properties.AddProperty(CreateProperty(type, member));
         }
@@ -62,9 +62,15 @@ internal sealed class WritingResolver : CopyingResolver
             contract.Properties.AddProperty(Copy(ignored));
         }
 
-        if (type.CanListZeros && type.Members.Exists(member => member.ListsZero))
+        if (type.AllowsMetadata && type.Members.Exists(member => member.ListsZero))
         {
-            contract.Properties.AddProperty(CreateZeroList(type));
+            var zeros = new ZeroList([.. type.Members.Where(member => member.ListsZero)]);
+            contract.Properties.AddProperty(CreateList(type, Metadata.Defaults, zeros));
+        }
+
+        if (type.AllowsMetadata && type.Members.Exists(SharedLists.MayBeShared))
+        {
+            contract.Properties.AddProperty(CreateList(type, Metadata.Shared, new SharedList()));
         }
 
         if (type.Type.IsValueType)
@@ -121,19 +127,19 @@ internal sealed class WritingResolver : CopyingResolver
         });
     }
 
-    private static JsonProperty CreateZeroList(StoredClass type) => new()
+    private static JsonProperty CreateList(StoredClass type, string name, IValueProvider value) => new()
     {
-        PropertyName = Metadata.Defaults,
-        UnderlyingName = Metadata.Defaults,
+        PropertyName = name,
+        UnderlyingName = name,
         PropertyType = typeof(string[]),
         DeclaringType = type.Type,
-        AttributeProvider = new ReflectionAttributeProvider(typeof(ZeroList)),
+        AttributeProvider = new ReflectionAttributeProvider(typeof(Metadata)),
         Readable = true,
         IsReference = false,
         Required = Required.Default,
         NullValueHandling = NullValueHandling.Ignore,
         TypeNameHandling = TypeNameHandling.None,
-        ValueProvider = new ZeroList([.. type.Members.Where(member => member.ListsZero)]),
+        ValueProvider = value,
     };
 
     private static Readers FindReaders(StoredMember member) => member.Kind switch
@@ -173,7 +179,8 @@ internal sealed class WritingResolver : CopyingResolver
             property.TypeNameHandling ??= TypeNameHandling.Auto;
         }
 
-        if (!member.IsScalar || !member.Type.IsSealed || (Nullable.GetUnderlyingType(member.Type) ?? member.Type) == typeof(BigInteger))
+        // The writer needs to know a scalar's member only in order to refuse a long integer.
+        if (!member.IsScalar || member.Type == typeof(BigInteger) || member.Type == typeof(BigInteger?))
         {
             var isOpen = !member.HasConverter && Checks.IsOpen(member.Type);
             property.ValueProvider = new MemberValue(member, FindReaders(member), type.Initial, isOpen ? Checks : null);
@@ -196,6 +203,8 @@ internal sealed class WritingResolver : CopyingResolver
         private readonly bool _mayHaveComparer = CollectionKind.Of(member.Type) is { } kind
             && (kind.HasComparer || member.Type.IsInterface);
 
+        private readonly bool _mayBeShared = SharedLists.MayBeShared(member);
+
         public object? GetValue(object target)
         {
             var value = member.Get(target);
@@ -209,6 +218,11 @@ internal sealed class WritingResolver : CopyingResolver
             if (_mayHaveComparer && initial is not null)
             {
                 CollectionChecks.CheckAgainstInitial(writer, value, initial, member);
+            }
+
+            if (_mayBeShared)
+            {
+                writer.NoteList(target, member, value);
             }
 
             return value;
@@ -237,6 +251,13 @@ internal sealed class WritingResolver : CopyingResolver
         public void SetValue(object target, object? value) => throw new NotSupportedException();
     }
 
+    private sealed class SharedList : IValueProvider
+    {
+        public object? GetValue(object target) => StateJsonWriter.Current?.Lists?.Take(target);
+
+        public void SetValue(object target, object? value) => throw new NotSupportedException();
+    }
+
     private sealed class Binder(ISerializationBinder given) : ISerializationBinder
     {
         public Type BindToType(string? assemblyName, string typeName) => given.BindToType(assemblyName, typeName);
@@ -256,7 +277,8 @@ internal sealed class WritingResolver : CopyingResolver
 
         public bool IsReferenced(object context, object value) => Current.IsReferenced(context, value);
 
-        public void AddReference(object context, string reference, object value) => Current.AddReference(context, reference, value);
+        public void AddReference(object context, string reference, object value) =>
+            Current.AddReference(context, reference, value);
 
         public object ResolveReference(object context, string reference) => Current.ResolveReference(context, reference);
     }

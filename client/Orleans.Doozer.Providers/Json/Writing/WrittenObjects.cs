@@ -49,6 +49,8 @@ internal sealed class WrittenObjects(StateJsonWriter writer) : IReferenceResolve
         return id;
     }
 
+    public string? FindId(object value) => _objects.GetValueOrDefault(value).FirstId;
+
     // A converter may read a value while it writes, for example from a JToken.
     public void AddReference(object context, string reference, object value)
     {
