@@ -135,7 +135,7 @@ public sealed class ModuleTests(ModulePage shared) : IClassFixture<ModulePage>
         """
         const { previewText } = await import('/js/lib/preview.js');
         const preview = value => previewText('/a', { encoding: 'text', value }, false);
-        const state = JSON.stringify({ $id: '1', $type: 'Cart', a: { b: '{"$id":"2"}', $type: 'Cart' }, c: [1, '$id'] });
+        const state = JSON.stringify({ $id: '1', $type: 'Cart', $ref: null, a: { b: '{"$id":"2"}', $type: 'Cart' }, c: [1, '$id'] });
         const data = JSON.stringify({ a: { b: '{"$id":"2"}' }, c: [1, '$id'] });
         if (preview(state) !== data) { return `the preview is ${preview(state)}`; }
         for (let end = 0; end < state.length; end++) {
