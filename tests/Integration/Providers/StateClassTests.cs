@@ -87,7 +87,7 @@ public sealed class StateClassTests(SingleNode shared) : IClassFixture<SingleNod
         var read = state.State!;
         Assert.Equal(("red", "green", "blue", 12), (read.Theme, read.List![0].Theme, read.Array![0].Theme, read.Added));
         var stored = (await cluster.Client.GetAsync(path))!.Text;
-        Assert.Equal(ListTypes(EarlierState), ListTypes(stored));
+        Assert.Equal(["Shop.Prefs, Shop"], ListTypes(stored));
         Assert.Contains("\"Color\":\"red\"", stored, StringComparison.Ordinal);
 
         static IEnumerable<string> ListTypes(string json) => json.Split("\"$type\":\"")[1..].Select(rest => rest.Split('"')[0]);
