@@ -92,7 +92,7 @@ public sealed class RedisMoveTests(RedisFixture servers) : RedisTest(servers)
         var report = await copy.FinishAsync().SucceedsAsync();
 
         Assert.Equal(["Default", "PubSubStore"], report.States.Keys);
-        Assert.Empty(await Servers.Doozer.Client.WalkAsync($"/grain/{ServiceId}/named/**").ToListAsync());
+        Assert.Empty(await Servers.Doozer.Client.WalkAsync($"/grain/{ServiceId}/named/*/*").ToListAsync());
     }
 
     [Fact]

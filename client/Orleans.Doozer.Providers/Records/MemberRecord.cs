@@ -7,7 +7,7 @@ namespace Orleans.Doozer;
 /// <param name="Id">The ID.</param>
 /// <param name="Name">The name in the JSON.</param>
 /// <param name="IsAccepted">Whether the application has accepted this name in place of an earlier one.</param>
-internal sealed record StoredMember(string Id, string Name, bool IsAccepted = false);
+internal sealed record NumberedMember(string Id, string Name, bool IsAccepted = false);
 
 /// <summary>The names under which the builds of an application have stored each ID of one class. It performs no I/O.</summary>
 /// <remarks>
@@ -41,7 +41,7 @@ internal sealed partial class MemberRecord
     /// <summary>Returns the first member that has replaced the name of its ID, together with that name.</summary>
     /// <param name="members">The members that the class declares.</param>
     /// <param name="storedNames">All names that the class reads, including the inherited ones and those without an ID.</param>
-    public (StoredMember Member, string Earlier)? FindRename(IEnumerable<StoredMember> members, IEnumerable<string> storedNames)
+    public (NumberedMember Member, string Earlier)? FindRename(IEnumerable<NumberedMember> members, IEnumerable<string> storedNames)
     {
         // A name that another ID had has only been renumbered, which JSON ignores.
         var known = _names.Values.SelectMany(static list => list).ToHashSet(Names);
@@ -57,7 +57,7 @@ internal sealed partial class MemberRecord
     }
 
     /// <summary>Makes the members' names the most recent ones, and returns whether that has changed the record.</summary>
-    public bool Add(IEnumerable<StoredMember> members)
+    public bool Add(IEnumerable<NumberedMember> members)
     {
         var hasChanged = false;
         foreach (var (id, name, _) in members)

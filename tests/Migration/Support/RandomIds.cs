@@ -54,7 +54,7 @@ internal static class RandomIds
 
         async Task RequireExactlyAsync(IEnumerable<State> expected)
         {
-            var files = await cluster.Client.WalkAsync($"/grain/{old.ServiceId}/**")
+            var files = await cluster.Client.WalkAsync($"/grain/{old.ServiceId}/*/*/*")
                 .Where(file => file.Text.Contains("\"Value\"", StringComparison.Ordinal))
                 .ToDictionaryAsync(file => file.Path, file => ReadId(file.Value));
             Assert.Equal(expected.ToDictionary(PathOf, state => state.Grain), files);

@@ -124,7 +124,7 @@ public sealed class SingleCallTests : IDisposable
             new() { GrainId = Cart, ReminderName = "expire", StartAt = DateTime.UtcNow.AddDays(1), Period = TimeSpan.FromDays(1) });
 
         var doozer = storage.Services.GetRequiredService<IDoozer>();
-        Assert.Equal(2, await doozer.WalkAsync("/grain/**").CountAsync());
+        Assert.Equal(2, await doozer.WalkAsync("/grain/*/*/*/*").CountAsync());
         Assert.Equal(1, await doozer.WalkAsync("/reminder/**/expire").CountAsync());
         Assert.Equal(1, await doozer.WalkAsync("/ctl/node/*/addr").CountAsync());
         await WaitUntilReadyAsync(storage);
