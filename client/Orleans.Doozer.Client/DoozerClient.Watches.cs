@@ -21,28 +21,34 @@ public sealed partial class DoozerClient
 
     /// <inheritdoc/>
     public IAsyncEnumerable<DoozerEvent> WatchAsync(
-        string glob, Revision? from = null, CancellationToken cancellationToken = default)
+        string glob, Revision? from = null, CancellationToken cancellationToken = default) =>
+        WatchAsync(new WatchOptions(glob) { From = from }, cancellationToken);
+
+    /// <inheritdoc/>
+    public IAsyncEnumerable<DoozerEvent> WatchAsync(WatchOptions options, CancellationToken cancellationToken = default)
     {
+        ArgumentNullException.ThrowIfNull(options);
+
         // This is not an iterator, so that an invalid pattern throws immediately and the watch starts with this call.
         if (_connection.IsClosed)
         {
             throw new ObjectDisposedException(nameof(DoozerClient), _connection.Problem);
         }
 
-        var parsed = Glob.Parse(glob);
-        if (from is { } revision)
+        var watch = new WatchTarget(Glob.Parse(options.Glob), options.ProgressInterval, options.IncludesPurged);
+        if (options.From is { } revision)
         {
             var cluster = _storeState.Cluster;
-            return ReadEventsAsync(parsed, token => VerifyStartAsync(revision, cluster, token), cancellationToken);
+            return ReadEventsAsync(watch, token => VerifyStartAsync(revision, cluster, token), cancellationToken);
         }
 
         if (cancellationToken.IsCancellationRequested)
         {
-            return ReadEventsAsync(parsed, ValueTask.FromCanceled<WatchStart>, cancellationToken);
+            return ReadEventsAsync(watch, ValueTask.FromCanceled<WatchStart>, cancellationToken);
         }
 
         var now = _starts.ResolveAsync();
-        return ReadEventsAsync(parsed, token => StartAfterAsync(now, token), cancellationToken);
+        return ReadEventsAsync(watch, token => StartAfterAsync(now, token), cancellationToken);
     }
 
     /// <summary>
@@ -54,7 +60,7 @@ public sealed partial class DoozerClient
     {
         var (_, cluster) = await VerifyStartAsync(from, _storeState.Cluster, cancellationToken).ConfigureAwait(false);
         var buffer = new TransactionBuffer();
-        var pages = _watches.ReadAsync(Glob.Parse(glob), from, cluster, completesTransactions: true, cancellationToken);
+        var pages = _watches.ReadAsync(new(Glob.Parse(glob)), from, cluster, completesTransactions: true, cancellationToken);
         await foreach (var page in pages.ConfigureAwait(false))
         {
             if (buffer.Add(page) is [_, ..] changes)
@@ -76,16 +82,24 @@ public sealed partial class DoozerClient
             cancellationToken, operation: nameof(RevisionAsync));
 
     private async IAsyncEnumerable<DoozerEvent> ReadEventsAsync(
-        Glob glob, Func<CancellationToken, ValueTask<WatchStart>> findStart,
+        WatchTarget watch, Func<CancellationToken, ValueTask<WatchStart>> findStart,
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var (from, cluster) = await findStart(cancellationToken).ConfigureAwait(false);
-        var pages = _watches.ReadAsync(glob, from, cluster, completesTransactions: false, cancellationToken);
+        var delivered = new Revision(Math.Max(from.Value, 1) - 1);
+        var pages = _watches.ReadAsync(watch, from, cluster, completesTransactions: false, cancellationToken);
         await foreach (var page in pages.ConfigureAwait(false))
         {
             foreach (var change in page.Events)
             {
+                delivered = change.Revision;
                 yield return change;
+            }
+
+            if (page.CompleteThrough >= WatchTarget.FindProgressAfter(delivered, watch.ProgressInterval))
+            {
+                delivered = page.CompleteThrough;
+                yield return new(DoozerEventKind.Progress, DoozerPath.Root, default, delivered, Previous: null);
             }
         }
     }

@@ -128,6 +128,18 @@ public enum DoozerEventKind
 
     /// <summary>A file was deleted.</summary>
     Delete = 2,
+
+    /// <summary>
+    /// A purge has erased the change, which either deleted the file or precedes another change of it. The event has no value,
+    /// and its path is the file's <see cref="PurgedPath.Hash"/>. Only <see cref="WatchOptions.IncludesPurged"/> delivers it.
+    /// </summary>
+    Purged = 3,
+
+    /// <summary>
+    /// The watch has delivered all changes through this revision. Its path is <c>/</c>. Only
+    /// <see cref="WatchOptions.ProgressInterval"/> delivers it.
+    /// </summary>
+    Progress = 4,
 }
 
 /// <summary>Represents one change to one file.</summary>

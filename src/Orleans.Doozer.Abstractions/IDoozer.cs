@@ -102,6 +102,7 @@ public interface IDoozer
     Task<IReadOnlyList<string>> ListAsync(string path, DoozerRead read = default, CancellationToken cancellationToken = default);
 
     /// <summary>Enumerates the files that match a glob, in byte order of names and as of one revision.</summary>
+    /// <remarks>A file that has been deleted and <see cref="PurgeExtensions.PurgeAsync">purged</see> since is omitted.</remarks>
     IAsyncEnumerable<DoozerEntry> WalkAsync(
         string glob, DoozerRead read = default, CancellationToken cancellationToken = default);
 
@@ -140,6 +141,16 @@ public interface IDoozer
     /// watch from its revision.
     /// </exception>
     IAsyncEnumerable<DoozerEvent> WatchAsync(string glob, Revision? from = null, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Streams changes like <see cref="WatchAsync(string, Revision?, CancellationToken)"/>, and can also report its progress and
+    /// the changes that were purged.
+    /// </summary>
+    /// <exception cref="DoozerTooLateException">The required history is no longer retained, or the store was replaced.</exception>
+    /// <exception cref="NotSupportedException">This is a wrapper of the client that does not forward this method.</exception>
+    IAsyncEnumerable<DoozerEvent> WatchAsync(WatchOptions options, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException(
+            $"The watch was not started: {GetType().Name} lacks WatchAsync(WatchOptions). Forward that method to the client.");
 
     /// <summary>Reads the store's revision.</summary>
     Task<Revision> RevisionAsync(DoozerRead read = default, CancellationToken cancellationToken = default);

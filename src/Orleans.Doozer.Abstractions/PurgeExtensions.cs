@@ -5,12 +5,10 @@ namespace Orleans.Doozer;
 /// <summary>Erases old values, such as a replaced password or a deleted customer's data.</summary>
 public static class PurgeExtensions
 {
-    // No file can have this path, because its parent is a file.
-    private const string Nothing = ControlPaths.PurgedVersions + "/done";
-
     /// <summary>Erases the history and the versions at and below a path. Current files stay, so delete them first.</summary>
     /// <remarks>
-    /// Reads, watches and rollbacks that need an erased change fail at once with <see cref="DoozerTooLateException"/>. The values
+    /// Reads, watches and rollbacks that need an erased change fail at once with <see cref="DoozerTooLateException"/>. Lists and
+    /// walks of earlier revisions omit a file that was deleted before its purge, so they do not fail for it. The values
     /// leave the files of each running node within 70 minutes, and those of a stopped node within that time after its return.
     /// Earlier backups keep them. The call is idempotent, so repeat it after a failure. An access token needs permission to
     /// operate the cluster.
@@ -27,7 +25,7 @@ public static class PurgeExtensions
         // The path may itself be personal data, such as a grain's key, so it must not remain as the file's value.
         await doozer.Transaction()
             .Set(ControlPaths.PurgedVersions, Encoding.UTF8.GetBytes(path))
-            .Set(ControlPaths.PurgedVersions, Encoding.UTF8.GetBytes(Nothing))
+            .Set(ControlPaths.PurgedVersions, Encoding.UTF8.GetBytes(ControlPaths.NoPurge))
             .CommitAsync(cancellationToken).ConfigureAwait(false);
     }
 }

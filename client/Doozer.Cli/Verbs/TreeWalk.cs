@@ -35,7 +35,7 @@ internal sealed class TreeWalk(Session session, long revision)
     /// <summary>Returns the entries of a directory, sorted by name.</summary>
     internal async Task<List<TreeEntry>> ListAsync(string directory, CancellationToken cancellationToken)
     {
-        IReadOnlyList<string> names = await session.Client.ListAsync(directory, _read, cancellationToken);
+        IReadOnlyList<string> names = await ListNamesAsync(directory, cancellationToken);
         IEnumerable<string> paths = names.Select(name => DoozerPath.Combine(directory, name));
         HashSet<string> files = [];
 
@@ -98,6 +98,19 @@ internal sealed class TreeWalk(Session session, long revision)
         {
             _visited = path;
             return visitAsync(path);
+        }
+    }
+
+    private async Task<IReadOnlyList<string>> ListNamesAsync(string directory, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await session.Client.ListAsync(directory, _read, cancellationToken);
+        }
+        catch (ServerErrorException error) when (error.Code == ServerError.NoEntry)
+        {
+            // The directory was found at this revision, so its files have been deleted and purged since.
+            return [];
         }
     }
 

@@ -118,31 +118,28 @@ public sealed class GrainDoozer
         Func<DoozerState, CancellationToken, Task>? onReset = null)
     {
         ArgumentNullException.ThrowIfNull(onChanges);
-        var watch = Client.WatchAsync(glob, from);
-        var work = $"watch of '{glob}'";
-        return _scope.Start(work, async stopping =>
-        {
-            while (true)
-            {
-                var turn = Task.CompletedTask;
-                try
-                {
-                    await foreach (var changes in ChangeBatches.ReadAsync(watch, stopping).ConfigureAwait(false))
-                    {
-                        turn = _callbacks.RunAsync(work, token => onChanges(changes, token), stopping);
-                        await turn.ConfigureAwait(false);
-                    }
+        return StartWatch(glob, from, start => Client.WatchAsync(glob, start), onChanges, onReset);
+    }
 
-                    return;
-                }
-                catch (DoozerTooLateException) when (onReset is not null && !turn.IsFaulted)
-                {
-                    var state = await Client.FollowAsync(glob, stopping).FirstAsync(stopping).ConfigureAwait(false);
-                    watch = Client.WatchAsync(glob, state.Revision.Next, stopping);
-                    await _callbacks.RunAsync(work, token => onReset(state, token), stopping).ConfigureAwait(false);
-                }
-            }
-        });
+    /// <summary>
+    /// Passes the events of a watch with options to a callback, in order, until the grain deactivates. With a
+    /// <see cref="WatchOptions.ProgressInterval"/>, the last event's revision advances a cursor even while no file changes.
+    /// </summary>
+    /// <param name="options">The pattern, the first revision, and what to report besides changes.</param>
+    /// <param name="onEvents">Receives one to 1,000 events at a time.</param>
+    /// <param name="onReset">
+    /// Receives all matching files if changes are no longer in the history; the watch then continues after their revision. With
+    /// null, the watch fails instead.
+    /// </param>
+    /// <returns>A registration. Dispose it to stop watching.</returns>
+    /// <exception cref="DoozerBadPathException">The pattern is invalid.</exception>
+    public IDisposable Watch(
+        WatchOptions options, Func<IReadOnlyList<DoozerEvent>, CancellationToken, Task> onEvents,
+        Func<DoozerState, CancellationToken, Task>? onReset = null)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        ArgumentNullException.ThrowIfNull(onEvents);
+        return StartWatch(options.Glob, options.From, start => Client.WatchAsync(options with { From = start }), onEvents, onReset);
     }
 
     /// <summary>Passes all matching files to a callback, initially and after each change, until the grain deactivates.</summary>
@@ -169,6 +166,37 @@ public sealed class GrainDoozer
         using var either = CancellationTokenSource.CreateLinkedTokenSource(lost, stopping);
         await Task.Delay(Timeout.Infinite, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         stopping.ThrowIfCancellationRequested();
+    }
+
+    private IDisposable StartWatch(
+        string glob, Revision? from, Func<Revision?, IAsyncEnumerable<DoozerEvent>> open,
+        Func<IReadOnlyList<DoozerEvent>, CancellationToken, Task> onChanges, Func<DoozerState, CancellationToken, Task>? onReset)
+    {
+        var watch = open(from);
+        var work = $"watch of '{glob}'";
+        return _scope.Start(work, async stopping =>
+        {
+            while (true)
+            {
+                var turn = Task.CompletedTask;
+                try
+                {
+                    await foreach (var changes in ChangeBatches.ReadAsync(watch, stopping).ConfigureAwait(false))
+                    {
+                        turn = _callbacks.RunAsync(work, token => onChanges(changes, token), stopping);
+                        await turn.ConfigureAwait(false);
+                    }
+
+                    return;
+                }
+                catch (DoozerTooLateException) when (onReset is not null && !turn.IsFaulted)
+                {
+                    var state = await Client.FollowAsync(glob, stopping).FirstAsync(stopping).ConfigureAwait(false);
+                    watch = open(state.Revision.Next);
+                    await _callbacks.RunAsync(work, token => onReset(state, token), stopping).ConfigureAwait(false);
+                }
+            }
+        });
     }
 
     private async Task LeadAsync(

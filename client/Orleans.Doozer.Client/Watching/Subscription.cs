@@ -7,8 +7,9 @@ namespace Orleans.Doozer;
 /// <param name="glob">The watched pattern.</param>
 /// <param name="from">The first revision of interest.</param>
 /// <param name="limit">The approximate maximum number of buffered events.</param>
+/// <param name="progressInterval">The number of revisions between two reports of progress, or 0 for none.</param>
 /// <remarks>The multiplexer's lock guards the properties. The event queue has its own lock.</remarks>
-internal sealed class Subscription(Glob glob, Revision from, int limit)
+internal sealed class Subscription(Glob glob, Revision from, int limit, int progressInterval = 0)
 {
     private const long BytesMax = 4 << 20;
     private readonly Lock _lock = new();
@@ -18,6 +19,7 @@ internal sealed class Subscription(Glob glob, Revision from, int limit)
     private Revision _last;
     private Revision _completeThrough;
     private bool _isFilling;
+    private bool _hasProgress;
     private bool _isClosed;
 
     /// <summary>Gets the watched pattern.</summary>
@@ -28,6 +30,9 @@ internal sealed class Subscription(Glob glob, Revision from, int limit)
 
     /// <summary>Gets or sets the first revision that has not been delivered.</summary>
     public Revision Next { get; set; } = from;
+
+    /// <summary>Gets the revision at which the reader is woken even without an event.</summary>
+    public Revision ProgressDue { get; private set; } = WatchTarget.FindProgressAfter(new(from.Value - 1), progressInterval);
 
     /// <summary>Gets or sets whether the reply that is being dispatched has an event for this subscription.</summary>
     public bool HasNewEvents { get; set; }
@@ -72,6 +77,19 @@ internal sealed class Subscription(Glob glob, Revision from, int limit)
         Wake();
     }
 
+    /// <summary>Gives the reader a page with the stream's progress, even if there is no event.</summary>
+    public void PublishProgress(Revision completeThrough)
+    {
+        ProgressDue = WatchTarget.FindProgressAfter(completeThrough, progressInterval);
+        lock (_lock)
+        {
+            _hasProgress = true;
+            _completeThrough = completeThrough;
+        }
+
+        Wake();
+    }
+
     /// <summary>Closes the subscription. Buffered events can still be read.</summary>
     public void Close(WatchRefusal? refusal = null)
     {
@@ -85,7 +103,7 @@ internal sealed class Subscription(Glob glob, Revision from, int limit)
         Wake();
     }
 
-    /// <summary>Waits for events, or returns null once the subscription is closed and drained. Supports one reader.</summary>
+    /// <summary>Waits for a page, or returns null once the subscription is closed and drained. Supports one reader.</summary>
     public async ValueTask<WatchPage?> ReadAsync(CancellationToken cancellationToken)
     {
         while (true)
@@ -94,11 +112,12 @@ internal sealed class Subscription(Glob glob, Revision from, int limit)
             Task woken;
             lock (_lock)
             {
-                if (_events.Count > 0 && !_isFilling)
+                if ((_events.Count > 0 || _hasProgress) && !_isFilling)
                 {
                     DoozerEvent[] events = [.. _events];
                     _events.Clear();
                     _bytes = 0;
+                    _hasProgress = false;
                     return new(events, _completeThrough);
                 }
 

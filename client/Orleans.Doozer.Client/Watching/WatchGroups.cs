@@ -13,6 +13,9 @@ internal sealed class WatchGroups
     private readonly List<WatchGroup> _found = [];
     private long _appliedUpdate;
 
+    // No watch is due for a report of its progress before this revision.
+    private long _progressDue = long.MaxValue;
+
     /// <summary>Gets the number of watched patterns.</summary>
     public int Count => _byPattern.Count;
 
@@ -33,6 +36,7 @@ internal sealed class WatchGroups
         }
 
         group.Subscriptions.Add(subscription);
+        _progressDue = Math.Min(_progressDue, subscription.ProgressDue.Value);
         if (connection is not null)
         {
             Cover(group, subscription, connection);
@@ -91,6 +95,26 @@ internal sealed class WatchGroups
 
     /// <summary>Records the progress that a reply reports for all watches.</summary>
     public void Advance(WatchStreamReply reply) => (_appliedUpdate, DeliveredUpTo) = (reply.Changes, reply.Next);
+
+    /// <summary>Reports the progress of the last reply to the watches that are due, and that the reply covers.</summary>
+    public void PublishProgress(Revision completeThrough)
+    {
+        if (completeThrough.Value < _progressDue)
+        {
+            return;
+        }
+
+        _progressDue = long.MaxValue;
+        foreach (var subscription in _byPattern.Values.SelectMany(group => group.Subscriptions))
+        {
+            if (subscription.ProgressDue <= completeThrough && subscription.UpdateNumber <= _appliedUpdate)
+            {
+                subscription.PublishProgress(completeThrough);
+            }
+
+            _progressDue = Math.Min(_progressDue, subscription.ProgressDue.Value);
+        }
+    }
 
     /// <summary>Closes the watches of a pattern that the node rejected in an update.</summary>
     public void Refuse(string pattern, long change, WatchRefusal refusal, WatchConnection connection)

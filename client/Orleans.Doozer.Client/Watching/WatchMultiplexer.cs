@@ -21,7 +21,7 @@ internal sealed class WatchMultiplexer(DoozerClientOptions options, RetryPolicy 
     public string? Cluster => cluster;
 
     /// <summary>Adds a watch, or returns null if it starts so far back that it must read the history first.</summary>
-    public Subscription? TryAttach(Glob glob, Revision from)
+    public Subscription? TryAttach(Glob glob, Revision from, int progressInterval = 0)
     {
         lock (_lock)
         {
@@ -30,7 +30,7 @@ internal sealed class WatchMultiplexer(DoozerClientOptions options, RetryPolicy 
                 return null;
             }
 
-            var subscription = new Subscription(glob, from, options.PageSize);
+            var subscription = new Subscription(glob, from, options.PageSize, progressInterval);
             _groups.Add(subscription, _connection);
             if (!_isRunning)
             {
@@ -181,6 +181,7 @@ internal sealed class WatchMultiplexer(DoozerClientOptions options, RetryPolicy 
 
         _notified.Clear();
         _groups.Advance(reply);
+        _groups.PublishProgress(reply.CompleteThrough);
     }
 
     private void OnRefused(WatchConnection connection, long change, RefusedGlob refused)

@@ -13,7 +13,7 @@ internal sealed class Watches(DoozerClientOptions options, RetryPolicy retryPoli
     private WatchMultiplexer? _stream;
 
     /// <summary>Streams a cluster's changes from a revision until it is canceled.</summary>
-    /// <param name="glob">The pattern.</param>
+    /// <param name="watch">The pattern, and what to report.</param>
     /// <param name="from">The first revision of interest.</param>
     /// <param name="cluster">The cluster that the revision belongs to.</param>
     /// <param name="completesTransactions">
@@ -22,7 +22,7 @@ internal sealed class Watches(DoozerClientOptions options, RetryPolicy retryPoli
     /// </param>
     /// <param name="cancellationToken">Cancels the watch.</param>
     public async IAsyncEnumerable<WatchPage> ReadAsync(
-        Glob glob, Revision from, string? cluster, bool completesTransactions,
+        WatchTarget watch, Revision from, string? cluster, bool completesTransactions,
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
@@ -34,7 +34,7 @@ internal sealed class Watches(DoozerClientOptions options, RetryPolicy retryPoli
         {
             var (stream, isCompacted) = (StreamOf(cluster), false);
             WatchNode? source = null;
-            if (options.UsesWatchStream && stream.TryAttach(glob, next) is { } subscription)
+            if (options.UsesWatchStream && stream.TryAttach(watch.Glob, next, watch.ProgressInterval) is { } subscription)
             {
                 try
                 {
@@ -55,13 +55,17 @@ internal sealed class Watches(DoozerClientOptions options, RetryPolicy retryPoli
                 source = needsEnd ? subscription.Source : null;
                 if (subscription.Refusal is { } refusal)
                 {
-                    ThrowUnlessRetryable(refusal.Error, refusal.Detail, refusal.Node, refused);
+                    if (!IsLeftToPoll(refusal))
+                    {
+                        ThrowUnlessRetryable(refusal.Error, refusal.Detail, refusal.Node, refused);
+                    }
+
                     isCompacted = refusal.Error == DoozerErrorCode.TooLate;
                     source = null;
                 }
             }
 
-            var replies = PollAsync(source, glob, next, isCompacted, refused, cluster, cancellationToken);
+            var replies = PollAsync(source, watch, next, isCompacted, refused, cluster, cancellationToken);
             await foreach (var reply in replies.ConfigureAwait(false))
             {
                 yield return Track(new(reply.Events, WatchPage.FindBoundary(reply.Status, reply.Next, reply.CompleteThrough)));
@@ -70,6 +74,10 @@ internal sealed class Watches(DoozerClientOptions options, RetryPolicy retryPoli
                 next = Revision.Max(next, reply.Next);
             }
         }
+
+        // A stream is shared by all watches, so it cannot include purged changes for some. The same node's poll can.
+        bool IsLeftToPoll(WatchRefusal refusal) =>
+            watch.IncludesPurged && refusal is { Error: DoozerErrorCode.TooLate, Node: not null };
 
         WatchPage Track(WatchPage page)
         {
@@ -105,11 +113,11 @@ internal sealed class Watches(DoozerClientOptions options, RetryPolicy retryPoli
     /// rejection or without a stream, the first poll waits.
     /// </summary>
     private async IAsyncEnumerable<WatchReply> PollAsync(
-        WatchNode? node, Glob glob, Revision from, bool isCompacted, HashSet<string> refused, string? cluster,
+        WatchNode? node, WatchTarget watch, Revision from, bool isCompacted, HashSet<string> refused, string? cluster,
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var wait = refused.Count > 0 || !options.UsesWatchStream ? options.WatchWait : TimeSpan.Zero;
-        var request = new WatchRequest(glob.Pattern, from, wait, options.PageSize);
+        var request = new WatchRequest(watch.Glob.Pattern, from, wait, options.PageSize) { IncludesPurged = watch.IncludesPurged };
         string? failed = null;
         for (var failures = 0; ;)
         {

@@ -9,7 +9,7 @@ internal interface IViewStore
     Task<ReadStatus> ReadStatusAsync(CancellationToken cancellationToken);
 
     /// <inheritdoc cref="HistoryReader.ReadAsync"/>
-    Task<ChangePage> ReadChangesAsync(string glob, Revision from, ReadStatus last, CancellationToken cancellationToken);
+    Task<ChangePage> ReadChangesAsync(string glob, Revision from, string? cluster, CancellationToken cancellationToken);
 
     Task<DoozerPage> ReadPageAsync(string glob, string? after, Revision revision, CancellationToken cancellationToken);
 
@@ -24,8 +24,8 @@ internal sealed class ClientViewStore(DoozerClient client) : IViewStore
     public Task<ReadStatus> ReadStatusAsync(CancellationToken cancellationToken) =>
         client.ReadStatusAsync(DoozerRead.Linearizable, cancellationToken);
 
-    public Task<ChangePage> ReadChangesAsync(string glob, Revision from, ReadStatus last, CancellationToken cancellationToken) =>
-        client.History.ReadAsync(glob, from, last, cancellationToken);
+    public Task<ChangePage> ReadChangesAsync(string glob, Revision from, string? cluster, CancellationToken cancellationToken) =>
+        client.History.ReadAsync(glob, from, cluster, cancellationToken);
 
     public Task<DoozerPage> ReadPageAsync(string glob, string? after, Revision revision, CancellationToken cancellationToken) =>
         client.ReadPageAsync(glob, after, PageFiles, DoozerRead.At(revision), cancellationToken);

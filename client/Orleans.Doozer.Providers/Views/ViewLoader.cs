@@ -6,20 +6,19 @@ namespace Orleans.Doozer;
 /// Loads a view, and applies the store's changes to it. It runs one step at a time, and a step that fails loses no progress.
 /// </summary>
 /// <remarks>
-/// The table has the states of its revision, with two exceptions: those after the last loaded page, and those of which a purge
-/// has erased a change. A step reports the table as current only if neither remains.
+/// The table has the states of its revision, with two exceptions: those after the last loaded page, and those whose value at that
+/// revision a purge has erased. Later changes replace the latter, and a step reports the table as current only if neither remains.
 /// </remarks>
 internal sealed class ViewLoader(StateSource source, IViewStore store, RowProjector rows)
 {
     private const int ConcurrentReads = 256;
 
+    // A purged change has only the hash of its path. This has the name of each row and of each unreadable state.
+    private readonly Dictionary<UInt128, string> _namesByHash = [];
     private volatile ViewTable _table = ViewTable.Empty;
     private volatile bool _isLoaded;
     private string? _cluster;
     private string? _after;
-
-    // Not null while a purge from this revision on may have erased a change that the table lacks.
-    private Revision? _purgesFrom;
 
     /// <summary>Gets the newest table, which may be incomplete. Any thread may read it.</summary>
     public ViewTable Table => _table;
@@ -38,14 +37,17 @@ internal sealed class ViewLoader(StateSource source, IViewStore store, RowProjec
 
         try
         {
-            var isWhole = await CatchUpAsync(now, cancellationToken).ConfigureAwait(false);
-            await RepairPurgedAsync(now, cancellationToken).ConfigureAwait(false);
-
-            // The purge of a change that this step has skipped can be later than its revision.
-            _purgesFrom = isWhole ? null : now.Revision.Next;
+            await CatchUpAsync(now, cancellationToken).ConfigureAwait(false);
             await RetryUnreadableAsync(cancellationToken).ConfigureAwait(false);
+            if (_isLoaded)
+            {
+                return _table;
+            }
+
             await LoadPageAsync(cancellationToken).ConfigureAwait(false);
-            return isWhole && _isLoaded ? _table : null;
+
+            // A page omits the states that were erased after its revision, so even the last one needs another catch-up.
+            return _isLoaded ? await StepAsync(cancellationToken).ConfigureAwait(false) : null;
         }
         catch (DoozerTooLateException)
         {
@@ -60,53 +62,56 @@ internal sealed class ViewLoader(StateSource source, IViewStore store, RowProjec
         _table = ViewTable.Empty with { Revision = now.Revision };
         _cluster = now.Cluster;
         _after = null;
-        _purgesFrom = null;
+        _namesByHash.Clear();
     }
 
-    /// <returns>False if a purged change was skipped.</returns>
-    private async Task<bool> CatchUpAsync(ReadStatus now, CancellationToken cancellationToken)
+    private async Task CatchUpAsync(ReadStatus now, CancellationToken cancellationToken)
     {
-        var isWhole = true;
-        while (_table.Revision < now.Revision)
+        var target = now.Revision;
+        while (_table.Revision < target)
         {
-            var page = await ReadChangesAsync(source.Glob.Pattern, _table.Revision.Next, now, cancellationToken)
-                .ConfigureAwait(false);
-            if (page.IsPurged)
-            {
-                isWhole = false;
-                _purgesFrom ??= page.Last;
-            }
+            var page = await ReadChangesAsync(cancellationToken).ConfigureAwait(false);
+            target = Revision.Max(target, page.Needed);
 
             // Only a file's last change needs to be deserialized.
-            var files = page.Changes.Reverse().DistinctBy(static change => change.Path)
-                .Select(change => rows.ReadAsync(change.Path, FileAfter(change), now.Revision, cancellationToken));
-            _table = _table.Apply(await Task.WhenAll(files).ConfigureAwait(false)) with { Revision = page.Last };
+            var changes = page.Changes.Reverse().DistinctBy(HashOf)
+                .Select(change => ReadAsync(change, target, cancellationToken)).OfType<Task<ViewChange>>();
+            _table = Apply(await Task.WhenAll(changes).ConfigureAwait(false)) with { Revision = page.Last };
         }
 
-        return isWhole;
-
-        static DoozerEntry? FileAfter(DoozerEvent change) =>
-            change.Kind == DoozerEventKind.Set ? new(change.Path, change.Value, change.Revision) : null;
+        static string HashOf(DoozerEvent change) =>
+            change.Kind == DoozerEventKind.Purged ? change.Path : PurgedPath.Hash(change.Path);
     }
 
-    // An erased change has no path, but its purge has. Loading the whole view instead would stall it for each erased customer.
-    private async Task RepairPurgedAsync(ReadStatus now, CancellationToken cancellationToken)
+    /// <returns>Null for a purged change of a state that the table does not have.</returns>
+    private Task<ViewChange>? ReadAsync(DoozerEvent change, Revision revision, CancellationToken cancellationToken)
     {
-        while (_purgesFrom is { } from && from <= now.Revision)
+        if (change.Kind != DoozerEventKind.Purged)
         {
-            var page = await ReadChangesAsync(ControlPaths.PurgedVersions, from, now, cancellationToken).ConfigureAwait(false);
-            var paths = page.Changes.Select(static change => change.Text).ToList();
-            if (page.IsPurged || paths.Exists(path => DoozerPath.IsAtOrBelow(source.Files.Root, path)))
-            {
-                _cluster = null;
-                throw new DoozerTooLateException("the history of the whole storage was purged");
-            }
-
-            var names = paths.Where(path => DoozerPath.IsAtOrBelow(path, source.Files.Root)).Select(source.NameOf);
-            await ReadAgainAsync(names.Where(name => source.Glob.IsMatch(source.PathOf(name))), cancellationToken)
-                .ConfigureAwait(false);
-            _purgesFrom = page.Last.Next;
+            var file = change.Kind == DoozerEventKind.Set ? new DoozerEntry(change.Path, change.Value, change.Revision) : null;
+            return rows.ReadAsync(change.Path, file, revision, cancellationToken);
         }
+
+        return _namesByHash.TryGetValue(PurgedPath.KeyOf(change.Path), out var name) ? Task.FromResult(new ViewChange(name)) : null;
+    }
+
+    /// <summary>Returns the table after some changes, which the caller must make the current one.</summary>
+    private ViewTable Apply(ViewChange[] changes)
+    {
+        foreach (var change in changes)
+        {
+            var key = PurgedPath.KeyOf(PurgedPath.Hash(source.PathOf(change.Name)));
+            if (change is { Entry: null, Problem: null })
+            {
+                _namesByHash.Remove(key);
+            }
+            else
+            {
+                _namesByHash[key] = change.Name;
+            }
+        }
+
+        return _table.Apply(changes);
     }
 
     // An encryption key or a name record can arrive without a change to the state. One unreadable state fails all queries, so
@@ -126,15 +131,10 @@ internal sealed class ViewLoader(StateSource source, IViewStore store, RowProjec
 
     private async Task LoadPageAsync(CancellationToken cancellationToken)
     {
-        if (_isLoaded)
-        {
-            return;
-        }
-
         var revision = _table.Revision;
         var page = await store.ReadPageAsync(source.Glob.Pattern, _after, revision, cancellationToken).ConfigureAwait(false);
         var files = page.Entries.Select(file => rows.ReadAsync(file.Path, file, revision, cancellationToken));
-        _table = _table.Apply(await Task.WhenAll(files).ConfigureAwait(false));
+        _table = Apply(await Task.WhenAll(files).ConfigureAwait(false));
         _after = page.Entries is [.., var last] ? last.Path : _after;
         _isLoaded = !page.HasMore;
     }
@@ -142,7 +142,7 @@ internal sealed class ViewLoader(StateSource source, IViewStore store, RowProjec
     private async Task ReadAgainAsync(IEnumerable<string> names, CancellationToken cancellationToken)
     {
         var revision = _table.Revision;
-        _table = _table.Apply(await Task.WhenAll(names.Select(source.PathOf).Select(ReadAsync)).ConfigureAwait(false));
+        _table = Apply(await Task.WhenAll(names.Select(source.PathOf).Select(ReadAsync)).ConfigureAwait(false));
 
         async Task<ViewChange> ReadAsync(string path)
         {
@@ -151,11 +151,12 @@ internal sealed class ViewLoader(StateSource source, IViewStore store, RowProjec
         }
     }
 
-    private async Task<ChangePage> ReadChangesAsync(string glob, Revision from, ReadStatus now, CancellationToken cancellationToken)
+    private async Task<ChangePage> ReadChangesAsync(CancellationToken cancellationToken)
     {
         try
         {
-            return await store.ReadChangesAsync(glob, from, now, cancellationToken).ConfigureAwait(false);
+            return await store.ReadChangesAsync(source.Glob.Pattern, _table.Revision.Next, _cluster, cancellationToken)
+                .ConfigureAwait(false);
         }
         catch (DoozerTooLateException)
         {

@@ -201,7 +201,12 @@ public sealed record WatchRequest(
     [property: Id(0)] string Glob,
     [property: Id(1)] Revision From,
     [property: Id(2)] TimeSpan MaxWait,
-    [property: Id(3)] int Limit);
+    [property: Id(3)] int Limit)
+{
+    /// <summary>Gets whether the reply includes purged changes (<see cref="WatchOptions"/>). Older nodes ignore it.</summary>
+    [Id(4)]
+    internal bool IncludesPurged { get; init; }
+}
 
 /// <summary>Changes in order, none missing between <see cref="WatchRequest.From"/> and <paramref name="Next"/>.</summary>
 /// <param name="Status">The status, which is <see cref="DoozerErrorCode.TooLate"/> if the history is no longer retained.</param>

@@ -72,9 +72,7 @@ internal sealed class ClientRequest(Session session, IncomingRequest message, Re
     /// Returns the state to read. Without a revision, the read is linearizable. With one, it returns the store as of exactly that
     /// revision, waiting for it if necessary. As in the original Doozer, revisions of 0 or less mean 1.
     /// </summary>
-    /// <param name="scope">The path at or below which the caller reads; see <c>IStoreNode.ReadWithinAsync</c>.</param>
-    /// <param name="needsValues">Whether the caller reads more than names and metadata.</param>
-    public async Task<StoreView> ReadAsync(string scope = DoozerPath.Root, bool needsValues = true)
+    public async Task<StoreView> ReadAsync(ReadScope scope)
     {
         if (!Message.HasRev)
         {
@@ -89,7 +87,7 @@ internal sealed class ClientRequest(Session session, IncomingRequest message, Re
             await WaitAsync(Glob.Everything.Pattern, revision);
         }
 
-        return await Session.Node.ReadWithinAsync(scope, DoozerRead.At(revision), needsValues, Session.Aborted);
+        return await Session.Node.ReadWithinAsync(scope, DoozerRead.At(revision), Session.Aborted);
     }
 
     /// <summary>Waits for the first matching change at or after a revision.</summary>

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Gateway.Connections;
 
@@ -32,7 +33,7 @@ internal sealed class SnapshotCursor
                 || _pattern != glob.Pattern || _withVersions != message.Versions || message.Offset < _next - 1)
             {
                 // The encoder reads old values one at a time, on a thread of its own.
-                var view = await request.ReadAsync(glob.Scope, needsValues: false);
+                var view = await request.ReadAsync(ReadScope.Of(glob) with { NeedsValues = false });
                 await CloseAsync();
                 _chunks = request.Session.Node.EncodeBackup(view, glob, message.Versions).GetAsyncEnumerator(cancellationToken);
                 (_pattern, _revision, _withVersions, _next) = (glob.Pattern, view.Revision, message.Versions, 0);

@@ -17,7 +17,7 @@ internal static class HistoryVerb
             return refusal;
         }
 
-        var newest = request.Message.HasRev ? new(request.Message.Rev) : (await request.ReadAsync()).Revision;
+        var newest = request.Message.HasRev ? new(request.Message.Rev) : (await request.ReadAsync(new(DoozerPath.Root))).Revision;
         if (newest > request.Session.Node.Current.Revision)
         {
             // As with a read, a lagging node first catches up to the revision that the client has seen.

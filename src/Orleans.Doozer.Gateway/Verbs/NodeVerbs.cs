@@ -77,6 +77,7 @@ internal static class NodeVerbs
             Position = view.Position.Value,
             FrameBytes = session.FrameBytesMax,
             SupportsAdd = true,
+            SupportsPurged = true,
             MaxValueBytes = session.Options.MaxValueBytes,
         };
         foreach (var node in NodesOf(session).Take(MembersMax))

@@ -1,6 +1,7 @@
 using Orleans.Doozer.Gateway.Connections;
 using Orleans.Doozer.Gateway.Protocol;
 using Orleans.Doozer.Grains;
+using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Runtime.Access;
 
@@ -13,13 +14,13 @@ internal static class ParentVerbs
 
     public static async Task<Response> StatAsync(ClientRequest request, string path)
     {
-        var stat = (await OpenAsync(request, path)).Stat(path);
+        var stat = (await OpenAsync(request, ReadScope.OfNames(path))).Stat(path);
         return new() { Len = stat.Length, Rev = stat.Revision.Value };
     }
 
     public static async Task<Response> GetDirAsync(ClientRequest request, string path)
     {
-        if ((await OpenAsync(request, path)).List(path) is not { } names)
+        if ((await OpenAsync(request, new(path))).List(path) is not { } names)
         {
             return ErrorResponses.Of(DoozerErrorCode.NoEntry);
         }
@@ -39,7 +40,7 @@ internal static class ParentVerbs
         }
 
         var view = await session.Node.ReadWithinAsync(
-            request.Path, DoozerRead.At(status.Revision), needsValues: false, session.Aborted);
+            ReadScope.OfNames(request.Path), DoozerRead.At(status.Revision), session.Aborted);
         await Task.Yield();
         var tree = new PermittedTree(session.Principal, view);
         if (isStat)
@@ -65,9 +66,9 @@ internal static class ParentVerbs
         return (status, new() { Names = { later.Take(limit) }, More = later.Count > limit });
     }
 
-    private static async Task<PermittedTree> OpenAsync(ClientRequest request, string path)
+    private static async Task<PermittedTree> OpenAsync(ClientRequest request, ReadScope scope)
     {
-        var view = await request.ReadAsync(path);
+        var view = await request.ReadAsync(scope);
 
         // The search may be slow, and the caller is the reading loop, which must continue with other requests.
         await Task.Yield();

@@ -25,7 +25,7 @@ internal static class ReadVerbs
             return refusal;
         }
 
-        var view = await request.ReadAsync(path);
+        var view = await request.ReadAsync(new(path));
         var content = view.Get(path);
         return content.Revision == Revision.Directory
             ? ErrorResponses.Of(DoozerErrorCode.IsDirectory)
@@ -42,7 +42,7 @@ internal static class ReadVerbs
             return request.Session.Principal.MayReadBelow(path) ? await ParentVerbs.StatAsync(request, path) : refusal;
         }
 
-        var stat = (await request.ReadAsync(path, needsValues: false)).Stat(path);
+        var stat = (await request.ReadAsync(ReadScope.OfNames(path))).Stat(path);
         return new Response { Len = stat.Length, Rev = stat.Revision.Value }.With(stat);
     }
 
@@ -59,7 +59,7 @@ internal static class ReadVerbs
             return request.Session.Principal.MayReadBelow(path) ? await ParentVerbs.GetDirAsync(request, path) : refusal;
         }
 
-        var view = await request.ReadAsync(path, needsValues: false);
+        var view = await request.ReadAsync(new(path) { NeedsValues = false });
         var revision = view.Stat(path).Revision;
         if (revision == Revision.Missing)
         {
@@ -84,7 +84,7 @@ internal static class ReadVerbs
             return refusal;
         }
 
-        var view = await request.ReadAsync(glob.Scope);
+        var view = await request.ReadAsync(ReadScope.Of(glob));
         if (await request.Session.WalkAsync(view, glob, request.Message.Offset) is not { } file)
         {
             return ErrorResponses.Of(DoozerErrorCode.Range);

@@ -22,7 +22,7 @@ internal static class SpaceVerb
             return denial.ToResponse();
         }
 
-        var view = await request.ReadAsync(target.Scope);
+        var view = await request.ReadAsync(new(target.Scope));
         var limit = call.Limit > 0 ? Math.Min(call.Limit, SpaceScan.MaxGroups) : SpaceScan.DefaultGroups;
         return request.Answer(view.Revision.Value, await scan.RunAsync(view, limit, request.Session.Aborted));
     }

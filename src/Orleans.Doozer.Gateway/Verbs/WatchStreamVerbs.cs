@@ -117,8 +117,8 @@ internal static class WatchStreamVerbs
 
         request.MarkWaiting(alone.Glob);
         await Task.Yield();
-        var reply = await session.Node.WatchAsync(
-            new(session.Principal.Token), new WatchRequest(alone.Glob, new(alone.From), wait, call.Limit), session.InputClosed);
+        var poll = new WatchRequest(alone.Glob, new(alone.From), wait, call.Limit) { IncludesPurged = call.Purged };
+        var reply = await session.Node.WatchAsync(new(session.Principal.Token), poll, session.InputClosed);
         return Answer(
             request, new(reply.Status, reply.Events, reply.Next, Changes: 0) { CompleteThrough = reply.CompleteThrough });
     }

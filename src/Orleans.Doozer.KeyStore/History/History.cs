@@ -1,6 +1,5 @@
 using System.ComponentModel;
 using System.Runtime.CompilerServices;
-using System.Text;
 
 namespace Orleans.Doozer.KeyStore;
 
@@ -24,9 +23,9 @@ public sealed class History
     private readonly StateMachineOptions _options;
     private readonly long _base;
     private readonly HistoryRing _ring;
+    private readonly PurgedPaths _purged = new();
     private StoreView _current;
     private StoreView? _rebuilt;
-    private PurgedPaths _purged = PurgedPaths.None;
     private long _head;
     private long _floor;        // revisions up to this one are no longer retained
     private long _written;      // the writer's own head: a slot's revisions become visible together
@@ -118,10 +117,35 @@ public sealed class History
     /// Determines whether a change was purged. The other methods still return it, and their callers must withhold it from
     /// clients.
     /// </summary>
-    public bool IsPurged(string path, Revision change) => Volatile.Read(ref _purged).Hides(path, change);
+    public bool IsPurged(string path, Revision change) => _purged.Hides(path, change);
 
-    /// <summary>Returns the last purged change from a revision on that may lie at or below a path, or null for none.</summary>
-    public Revision? FindLastPurged(string scope, Revision from) => Volatile.Read(ref _purged).FindLast(scope, from);
+    /// <summary>Returns the last purged change in a scope from a revision on, or null for none.</summary>
+    public Revision? FindLastPurged(ReadScope scope, Revision from) => PurgedRecords(scope, from).FirstOrDefault()?.Revision;
+
+    /// <summary>
+    /// Returns what a reader may know of a purged change, or null if it is no longer retained. The change must be in the
+    /// published state.
+    /// </summary>
+    public DoozerEvent? ReadPurged(Revision change)
+    {
+        if (_ring[change.Value] is not { } record)
+        {
+            return null;
+        }
+
+        // A purge leaves the current files. A reader could not find the path of a new one from its hash.
+        if (Current.GetEntry(record.Path) is { } file && file.Revision == change)
+        {
+            return new(DoozerEventKind.Set, file.Path, file.Value, change, Previous: null)
+            {
+                TimeMs = file.TimeMs,
+                Author = file.Author,
+                Lease = file.Lease,
+            };
+        }
+
+        return new(DoozerEventKind.Purged, PurgedPath.Hash(record.Path), default, change, Previous: null);
+    }
 
     /// <summary>Returns the last revision before <paramref name="next"/> that ends a transaction; 0 if none is known.</summary>
     public Revision LastTransactionEndBefore(Revision next)
@@ -158,6 +182,22 @@ public sealed class History
         }
     }
 
+    /// <summary>
+    /// Enumerates the purged changes in a scope from a revision on, newest first. A purge records only its own revision, so the
+    /// reader pays for this search, and only if a purge after that revision overlaps its scope.
+    /// </summary>
+    internal IEnumerable<HistoryRecord> PurgedRecords(ReadScope scope, Revision from)
+    {
+        var first = Revision.Max(from, Oldest).Value;
+        for (var revision = _purged.FindEnd(scope.Path).Value - 1; revision >= first && _ring[revision] is { } record; revision--)
+        {
+            if (scope.Includes(record.Path) && IsPurged(record.Path, record.Revision))
+            {
+                yield return record;
+            }
+        }
+    }
+
     /// <summary>Counts the size of a command, whether it is applied or rejected.</summary>
     internal void CountBytes(int bytes) => LogBytes += bytes;
 
@@ -184,9 +224,10 @@ public sealed class History
             Whole = keepsState ? view : null,
             Trail = view.Versions.Trail,
         });
-        if (record.Path == ControlPaths.PurgedVersions)
+        if (record.Path == ControlPaths.PurgedVersions && PurgeRecord.FindPath(record.File) is { } purged)
         {
-            Purge(Encoding.UTF8.GetString(record.File.Value.Span));
+            LastPurge = record.Revision;
+            _purged.Add(purged, record.Revision);
         }
 
         return keepsState;
@@ -220,6 +261,8 @@ public sealed class History
             _ring.Remove(++forgotten);
         }
 
+        _purged.Forget(new(floor));
+
         // An expired cached state would keep alive every value that was replaced since.
         if (Volatile.Read(ref _rebuilt)?.Revision.Value <= floor)
         {
@@ -237,26 +280,6 @@ public sealed class History
         }
 
         return record.Path;
-    }
-
-    /// <summary>Hides the changes at and below a path. Earlier states stay readable if there are none.</summary>
-    private void Purge(string path)
-    {
-        if (!DoozerPath.IsValid(path))
-        {
-            return;
-        }
-
-        LastPurge = new(_written);
-        var oldest = OldestAt(_floor);
-        for (var revision = _written - 1; revision >= oldest && _ring[revision] is { } record; revision--)
-        {
-            if (DoozerPath.IsAtOrBelow(record.Path, path))
-            {
-                Volatile.Write(ref _purged, _purged.Add(path, record.Revision, new(oldest)));
-                return;
-            }
-        }
     }
 
     private bool IsTooLargeAfter(HistoryRecord record, StoreView head) => _options.ExceedsHistoryBytes(

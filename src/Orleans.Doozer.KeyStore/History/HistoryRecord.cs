@@ -50,7 +50,7 @@ internal record HistoryRecord(
     public virtual Stamp Stamp => File.Stamp;
 
     public DoozerEvent ToEvent(AuthorNames authors) =>
-        new(Kind, Path, File.Value, Revision, Previous.ToEntry(Path, authors))
+        new(Kind, Path, PurgeRecord.Conceal(Path, File).Value, Revision, Previous.ToEntry(Path, authors))
         {
             TimeMs = Stamp.TimeMs,
             Author = authors.Find(Stamp, Revision),

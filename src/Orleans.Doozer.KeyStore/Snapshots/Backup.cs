@@ -46,6 +46,7 @@ public static class Backup
     public static IEnumerable<byte[]> Encode(
         StoreView view, Glob glob, bool withVersions = true, Action<ulong>? verify = null)
     {
+        view = PurgeRecord.Conceal(view);
         view = withVersions ? view : view.With(default(VersionState));
         var options = new StateMachineOptions();
         var files = glob.Pattern == Glob.Everything.Pattern ? view : CountMatches(view, glob);

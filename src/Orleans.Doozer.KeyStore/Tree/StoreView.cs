@@ -61,7 +61,7 @@ public sealed class StoreView
     public FileContent Get(string path)
     {
         var entry = Find(path);
-        var file = entry.File;
+        var file = PurgeRecord.Conceal(path, entry.File);
         return file.Exists ? new(file.Revision, file.Value) : new(RevisionOfOther(path, entry), default);
     }
 
@@ -86,7 +86,7 @@ public sealed class StoreView
     public DoozerStat Stat(string path)
     {
         var entry = Find(path);
-        var file = entry.File;
+        var file = PurgeRecord.Conceal(path, entry.File);
         if (!file.Exists)
         {
             return new(RevisionOfOther(path, entry), entry.Directory?.Count ?? 0);
@@ -189,6 +189,10 @@ public sealed class StoreView
         string.IsNullOrEmpty(path) || path[0] != '/' || (path.Length > 1 && path[^1] == '/')
             ? default
             : FileTree.Find(Root, path, out _);
+
+    /// <summary>Returns a copy for readers, in which a file is replaced or missing, at the same revision.</summary>
+    internal StoreView Replace(string path, StoredFile file) =>
+        new HistoryRecord(DoozerEventKind.Set, path, file, Find(path).File, Revision, Position).ApplyTo(this);
 
     internal StoreView MoveTo(Slot position) => Copy(Root, position, Authors, Versions, FileChecksum);
 

@@ -107,7 +107,12 @@ internal readonly struct StoredFile
     }
 
     public DoozerEntry? ToEntry(string path, AuthorNames authors) => Exists
-        ? new(path, Value, Revision) { TimeMs = Stamp.TimeMs, Author = authors.Find(Stamp, Revision), Lease = Lease.Value }
+        ? new(path, PurgeRecord.Conceal(path, this).Value, Revision)
+        {
+            TimeMs = Stamp.TimeMs,
+            Author = authors.Find(Stamp, Revision),
+            Lease = Lease.Value,
+        }
         : null;
 
     private long NumberAt(int position) => BinaryPrimitives.ReadInt64LittleEndian(Bytes.AsSpan(_offset + position));

@@ -79,12 +79,14 @@ internal record VersionUpdate(long TimeMs)
 
     private static Purge PurgeOf(string path, long timeMs, StoreView view)
     {
-        if (StoreFormat.Of(view) < StoreFormat.PurgedNames)
+        var table = view.Versions.Table;
+        var isVersioned = table.List.Find(path) is not null
+            || table.List.Directories.Any(each => DoozerPath.IsAtOrBelow(each.Path, path));
+        if (!isVersioned || StoreFormat.Of(view) < StoreFormat.PurgedNames)
         {
             return new(timeMs, path, []);
         }
 
-        var table = view.Versions.Table;
         var children = table.List.Find(path) is { } directory && directory.Path != path
             ? [directory.ChildOf(path)]
             : table.Index.Children.Keys.Where(child => DoozerPath.IsAtOrBelow(child, path));

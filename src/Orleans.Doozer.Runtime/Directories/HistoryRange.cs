@@ -6,7 +6,7 @@ using Orleans.Doozer.Runtime.Requests;
 namespace Orleans.Doozer.Runtime.Directories;
 
 /// <summary>The changes that a watch finds in a range of the history.</summary>
-/// <param name="TooLate">Whether the range begins before the retained history, or with a purged change.</param>
+/// <param name="TooLate">Whether the range begins before the retained history, or with a withheld purged change.</param>
 /// <param name="Events">The matching changes.</param>
 /// <param name="Next">The revision to continue from.</param>
 internal readonly record struct HistoryRange(bool TooLate, IReadOnlyList<DoozerEvent> Events, Revision Next)
@@ -24,12 +24,19 @@ internal readonly record struct HistoryRange(bool TooLate, IReadOnlyList<DoozerE
 
     /// <summary>
     /// Reads a range of revisions, and stops early at the limit of events or bytes. It also stops when
-    /// <paramref name="deadline"/> is canceled, so that a long scan reports its progress.
+    /// <paramref name="deadline"/> is canceled, so that a long scan reports its progress. It stops before a purged change too,
+    /// unless <paramref name="includesPurged"/> is set.
     /// </summary>
     public static async ValueTask<HistoryRange> ReadAsync(
         StateMachine machine, Revision from, Revision to, int limit, Func<string, bool> matches, TimeProvider time,
-        CancellationToken deadline, OldValueReader? oldValues = null)
+        CancellationToken deadline, OldValueReader? oldValues = null, bool includesPurged = false)
     {
+        if (includesPurged)
+        {
+            // The history's head is published before the state that shows whether a purged change is still current.
+            to = new(Math.Min(to.Value, machine.Current.Revision.Value));
+        }
+
         using var work = new SlowWorkLimiter(time);
         var events = new List<DoozerEvent>();
         var paths = new List<(Revision Revision, string Path)>();
@@ -54,7 +61,7 @@ internal readonly record struct HistoryRange(bool TooLate, IReadOnlyList<DoozerE
                         return new(false, events, next) { Problem = events.Count == 0 ? problem : null };
                     }
 
-                    if (machine.History.IsPurged(path, revision) || Find(machine.History, revision) is not { } change)
+                    if (Find(machine.History, path, revision, includesPurged) is not { } change)
                     {
                         // The progress shows a reader which revision it lacks, so that it can skip exactly that one.
                         return new(next == from, events, next);
@@ -122,8 +129,13 @@ internal readonly record struct HistoryRange(bool TooLate, IReadOnlyList<DoozerE
         }
     }
 
-    private static DoozerEvent? Find(History history, Revision revision)
+    private static DoozerEvent? Find(History history, string path, Revision revision, bool includesPurged)
     {
+        if (history.IsPurged(path, revision))
+        {
+            return includesPurged ? history.ReadPurged(revision) : null;
+        }
+
         try
         {
             return history.Read(revision, 1).Events is [var change] ? change : null;

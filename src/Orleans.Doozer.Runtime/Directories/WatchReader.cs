@@ -32,13 +32,17 @@ internal sealed class WatchReader(ReplicaHost host, DirectoryTree tree, TimeProv
             return Reject(DoozerErrorCode.Unavailable, host.UnavailableReason);
         }
 
+        var poll = new Poll(glob, Math.Clamp(request.Limit, 1, MaxEvents), request.IncludesPurged);
         var from = Revision.Max(request.From, new(1));
-        var limit = Math.Clamp(request.Limit, 1, MaxEvents);
         try
         {
-            return request.MaxWait > TimeSpan.Zero
-                ? await WaitAsync(owner, glob, from, limit, request.MaxWait, cancellationToken)
-                : await ScanAsync(glob, from, last ?? host.RequiredMachine.History.Head, limit, null, cancellationToken);
+            if (request.MaxWait > TimeSpan.Zero)
+            {
+                return await WaitAsync(owner, poll, from, request.MaxWait, cancellationToken);
+            }
+
+            var reply = await ScanAsync(poll, from, last ?? host.RequiredMachine.History.Head, null, cancellationToken);
+            return last is null ? WithholdPurges(poll, reply) : reply;
         }
         catch (DoozerException exception)
         {
@@ -46,22 +50,37 @@ internal sealed class WatchReader(ReplicaHost host, DirectoryTree tree, TimeProv
         }
     }
 
+    /// <summary>
+    /// Refuses the poll with which a view of release 5356f0d8 asks for the purged paths. That view would find none of its states
+    /// among the hashes, and keep their rows. After this error, it loads again.
+    /// </summary>
+    private WatchReply WithholdPurges(Poll poll, WatchReply reply)
+    {
+        if (poll is not { Glob.Pattern: ControlPaths.PurgedVersions, IncludesPurged: false } || reply.Events is not [var first, ..])
+        {
+            return reply;
+        }
+
+        var detail = $"the purged paths cannot be read; 'doozer log {ControlPaths.PurgedVersions}' lists the purges";
+        return Reject(DoozerErrorCode.TooLate, detail) with { Next = first.Revision };
+    }
+
     private async Task<WatchReply> WaitAsync(
-        WatchOwner owner, Glob glob, Revision from, int limit, TimeSpan wait, CancellationToken cancellationToken)
+        WatchOwner owner, Poll poll, Revision from, TimeSpan wait, CancellationToken cancellationToken)
     {
         var started = time.GetTimestamp();
         var subscriber = tree.CreateSubscriber(from);
         subscriber.Owner = owner;
-        var subscription = tree.Subscribe(subscriber, glob, from);
+        var subscription = tree.Subscribe(subscriber, poll.Glob, from);
         try
         {
             for (var isLast = false; ;)
             {
-                var delivery = tree.Take(subscriber, limit);
+                var delivery = tree.Take(subscriber, poll.Limit);
                 var remaining = TimeSpan.FromTicks(Math.Max(0, (wait - time.GetElapsedTime(started)).Ticks));
                 if (delivery.HistoryFrom is { } first)
                 {
-                    var scanned = await ScanAsync(glob, first, new(delivery.Next.Value - 1), limit, remaining, cancellationToken);
+                    var scanned = await ScanAsync(poll, first, new(delivery.Next.Value - 1), remaining, cancellationToken);
                     if (isLast || scanned.Next < delivery.Next || scanned.Events.Length > 0)
                     {
                         return scanned;
@@ -96,18 +115,21 @@ internal sealed class WatchReader(ReplicaHost host, DirectoryTree tree, TimeProv
     /// Reads a range of the history. After <paramref name="wait"/>, the reply reports how far the scan has come.
     /// </summary>
     private async Task<WatchReply> ScanAsync(
-        Glob glob, Revision from, Revision through, int limit, TimeSpan? wait, CancellationToken cancellationToken)
+        Poll poll, Revision from, Revision through, TimeSpan? wait, CancellationToken cancellationToken)
     {
         using var deadline = new CancellationTokenSource(wait ?? Timeout.InfiniteTimeSpan, time);
         using var canceled = cancellationToken.UnsafeRegister(
             static source => ((CancellationTokenSource)source!).Cancel(), deadline);
         var machine = await host.GetMachineAsync(cancellationToken);
         var range = await HistoryRange.ReadAsync(
-            machine, from, through, limit, path => glob.IsMatch(path), time, deadline.Token, host.OldValues);
+            machine, from, through, poll.Limit, path => poll.Glob.IsMatch(path), time, deadline.Token, host.OldValues,
+            poll.IncludesPurged);
         cancellationToken.ThrowIfCancellationRequested();
         return new(range.StatusOf(machine, from), [.. range.Events], range.Next);
     }
 
     private WatchReply Reject(DoozerErrorCode error, string detail) =>
         new(HistoryRange.StatusOf(host.Machine, error, detail), [], default);
+
+    private readonly record struct Poll(Glob Glob, int Limit, bool IncludesPurged);
 }

@@ -283,7 +283,7 @@ internal sealed class WatchStream
 
         var machine = _host.RequiredMachine;
         var from = Revision.Max(added.From, new(1));
-        if (from < machine.History.Oldest || machine.History.FindLastPurged(glob.Scope, from) is not null)
+        if (from < machine.History.Oldest || machine.History.FindLastPurged(ReadScope.Of(glob), from) is not null)
         {
             return new(added.Glob, DoozerErrorCode.TooLate, HistoryRange.TooLateDetail(machine, from));
         }

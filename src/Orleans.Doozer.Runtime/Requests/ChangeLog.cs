@@ -116,7 +116,7 @@ public static class ChangeLog
     {
         ArgumentNullException.ThrowIfNull(node);
         var oldest = node.Status.OldestRevision;
-        return node.FindLastPurged(scope, oldest)?.Next ?? oldest;
+        return node.History.FindLastPurged(new(scope), oldest)?.Next ?? oldest;
     }
 
     /// <summary>Determines whether the history contains every change after a time.</summary>

@@ -57,10 +57,8 @@ public interface IStoreNode
     /// <exception cref="DoozerUnavailableException">No majority answered in time.</exception>
     Task<StoreView> ReadWithinAsync(string scope, DoozerRead read, CancellationToken cancellationToken);
 
-    /// <summary>Reads likewise. A caller that needs only names and metadata does not wait for old values to be loaded.</summary>
-    internal Task<StoreView> ReadWithinAsync(
-        string scope, DoozerRead read, bool needsValues, CancellationToken cancellationToken) =>
-        ReadWithinAsync(scope, read, cancellationToken);
+    /// <summary>Reads likewise, for a caller that specifies more precisely what it looks at.</summary>
+    internal Task<StoreView> ReadWithinAsync(ReadScope scope, DoozerRead read, CancellationToken cancellationToken);
 
     /// <summary>Creates the id for a write that originates on this node.</summary>
     RequestId NewRequestId();
@@ -81,11 +79,6 @@ public interface IStoreNode
     /// coordination has a reserve, and a node with less memory than the leader uses the leader's limit.
     /// </summary>
     internal ValueTask<bool> HasRoomAsync(DoozerTransaction transaction, long bytes);
-
-    /// <summary>
-    /// Returns the last purged change from a revision on that may lie at or below a path, or null if there is none.
-    /// </summary>
-    internal Revision? FindLastPurged(string scope, Revision from);
 
     /// <summary>Lazily encodes a backup of a view that this node has returned, and verifies its checksum.</summary>
     /// <remarks>From this call on, the view's values stay readable, however far the history moves on.</remarks>

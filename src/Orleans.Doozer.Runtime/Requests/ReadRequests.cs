@@ -18,8 +18,7 @@ internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
 
     public async Task<GetReply> GetAsync(PathRequest request, CancellationToken cancellationToken)
     {
-        var (status, view) = await ReadAsync(request.Read, request.Path, needsValues: true, cancellationToken)
-            .ConfigureAwait(false);
+        var (status, view) = await ReadAsync(request.Read, new(request.Path), cancellationToken).ConfigureAwait(false);
         if (view?.Get(request.Path) is not { } file)
         {
             return new GetReply(status, null);
@@ -32,7 +31,7 @@ internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
 
     public async Task<StatReply> StatAsync(PathRequest request, CancellationToken cancellationToken)
     {
-        var (status, view) = await ReadAsync(request.Read, request.Path, needsValues: false, cancellationToken)
+        var (status, view) = await ReadAsync(request.Read, ReadScope.OfNames(request.Path), cancellationToken)
             .ConfigureAwait(false);
         return new StatReply(status, view?.Stat(request.Path) ?? default);
     }
@@ -43,7 +42,7 @@ internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
     /// <summary>Lists a directory. If the request waits, its watch is charged to the owner.</summary>
     public async Task<ListReply> ListAsync(WatchOwner owner, PathRequest request, CancellationToken cancellationToken)
     {
-        var (status, view) = await ReadAsync(request.Read, request.Path, needsValues: false, cancellationToken)
+        var (status, view) = await ReadAsync(request.Read, ReadScope.OfNames(request.Path), cancellationToken)
             .ConfigureAwait(false);
         if (view is null)
         {
@@ -77,8 +76,8 @@ internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
             return new WalkReply(invalid, [], false);
         }
 
-        var (status, view) = await ReadWithinAsync(glob.Scope, request.Read, needsValues: true, cancellationToken)
-            .ConfigureAwait(false);
+        var scope = ReadScope.Of(glob) with { After = request.After, OmitsErased = true };
+        var (status, view) = await ReadWithinAsync(scope, request.Read, cancellationToken).ConfigureAwait(false);
         if (view is null)
         {
             return new WalkReply(status, [], false);
@@ -113,7 +112,7 @@ internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
     }
 
     public async Task<ReadStatus> PositionAsync(DoozerRead read, CancellationToken cancellationToken) =>
-        (await ReadAsync(read, DoozerPath.Root, needsValues: false, cancellationToken).ConfigureAwait(false)).Status with
+        (await ReadAsync(read, ReadScope.OfNames(DoozerPath.Root), cancellationToken).ConfigureAwait(false)).Status with
         {
             Cluster = node.Status.ClusterId,
         };
@@ -156,19 +155,19 @@ internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
     }
 
     private Task<(ReadStatus Status, StoreView? View)> ReadAsync(
-        DoozerRead read, string path, bool needsValues, CancellationToken cancellationToken) =>
-        DoozerPath.Describe(path) is { } problem
+        DoozerRead read, ReadScope scope, CancellationToken cancellationToken) =>
+        DoozerPath.Describe(scope.Path) is { } problem
             ? Task.FromResult<(ReadStatus, StoreView?)>((new(DoozerErrorCode.BadPath, problem, default, 0), null))
-            : ReadWithinAsync(path, read, needsValues, cancellationToken);
+            : ReadWithinAsync(scope, read, cancellationToken);
 
     private async Task<(ReadStatus Status, StoreView? View)> ReadWithinAsync(
-        string scope, DoozerRead read, bool needsValues, CancellationToken cancellationToken)
+        ReadScope scope, DoozerRead read, CancellationToken cancellationToken)
     {
         try
         {
             // The store has its own deadline for the other consistency levels, and a token would cost each read a registration.
             var view = read.Consistency is ReadConsistency.At or ReadConsistency.AtLeast
-                ? await ReadRevisionAsync(scope, read, needsValues, cancellationToken).ConfigureAwait(false)
+                ? await ReadRevisionAsync(scope, read, cancellationToken).ConfigureAwait(false)
                 : await node.ReadAsync(read, CancellationToken.None).ConfigureAwait(false);
             return (new ReadStatus(DoozerErrorCode.None, null, view.Revision, view.Position.Value), view);
         }
@@ -183,19 +182,19 @@ internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
     /// different store and may never be reached, so the read fails.
     /// </summary>
     private async Task<StoreView> ReadRevisionAsync(
-        string scope, DoozerRead read, bool needsValues, CancellationToken cancellationToken)
+        ReadScope scope, DoozerRead read, CancellationToken cancellationToken)
     {
         using var timeout = new CancellationTokenSource(RevisionTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try
         {
-            return await node.ReadWithinAsync(scope, read, needsValues, either.Token).ConfigureAwait(false);
+            return await node.ReadWithinAsync(scope, read, either.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             var newest = await node.ReadAsync(DoozerRead.Linearizable, cancellationToken).ConfigureAwait(false);
             return newest.Revision >= read.Revision
-                ? await node.ReadWithinAsync(scope, read, needsValues, cancellationToken).ConfigureAwait(false)
+                ? await node.ReadWithinAsync(scope, read, cancellationToken).ConfigureAwait(false)
                 : throw new DoozerTooLateException(
                     $"this store has no revision {read.Revision}: its latest is {newest.Revision}. "
                     + "If the revision came from an earlier reply, the cluster has been bootstrapped again since then. "

@@ -50,16 +50,15 @@ internal sealed class StoreRequests(ReplicaHost host, StoreWatches watches, Repl
         ReadWithinAsync(DoozerPath.Root, read, cancellationToken);
 
     public Task<StoreView> ReadWithinAsync(string scope, DoozerRead read, CancellationToken cancellationToken) =>
-        ReadWithinAsync(scope, read, needsValues: true, cancellationToken);
+        ReadWithinAsync(new ReadScope(scope), read, cancellationToken);
 
-    public async Task<StoreView> ReadWithinAsync(
-        string scope, DoozerRead read, bool needsValues, CancellationToken cancellationToken)
+    public async Task<StoreView> ReadWithinAsync(ReadScope scope, DoozerRead read, CancellationToken cancellationToken)
     {
         var started = services.Time.GetTimestamp();
         var outcome = DoozerErrorCode.None;
         try
         {
-            return await ReadCoreAsync(scope, read, needsValues, cancellationToken).ConfigureAwait(false);
+            return await ReadCoreAsync(scope, read, cancellationToken).ConfigureAwait(false);
         }
         catch (DoozerException exception)
         {
@@ -181,8 +180,6 @@ internal sealed class StoreRequests(ReplicaHost host, StoreWatches watches, Repl
         return reply with { CompleteThrough = host.Machine?.History.LastTransactionEndBefore(reply.Next) ?? default };
     }
 
-    public Revision? FindLastPurged(string scope, Revision from) => Machine.History.FindLastPurged(scope, from);
-
     public History History => Machine.History;
 
     public async Task<WatchReply> ScanAsync(WatchRequest request, Revision last, CancellationToken cancellationToken) =>
@@ -191,8 +188,7 @@ internal sealed class StoreRequests(ReplicaHost host, StoreWatches watches, Repl
     private TokenLimiter CreateLimiter(string token) =>
         new(token, this, services.Memory, services.Metrics, services.Time, services.Options.RequestTimeout);
 
-    private async Task<StoreView> ReadCoreAsync(
-        string scope, DoozerRead read, bool needsValues, CancellationToken cancellationToken)
+    private async Task<StoreView> ReadCoreAsync(ReadScope scope, DoozerRead read, CancellationToken cancellationToken)
     {
         await host.WaitUntilLoadedAsync(cancellationToken).ConfigureAwait(false);
         switch (read.Consistency)
@@ -203,7 +199,7 @@ internal sealed class StoreRequests(ReplicaHost host, StoreWatches watches, Repl
                 await WaitToReadAsync(read.Revision, cancellationToken);
                 return Current;
             case ReadConsistency.At:
-                return await ReadAtAsync(scope, read.Revision, needsValues, cancellationToken);
+                return await ReadAtAsync(scope, read.Revision, cancellationToken);
             default:
                 _ = Machine;
                 await host.Reads.WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -211,26 +207,20 @@ internal sealed class StoreRequests(ReplicaHost host, StoreWatches watches, Repl
         }
     }
 
-    private async Task<StoreView> ReadAtAsync(
-        string scope, Revision revision, bool needsValues, CancellationToken cancellationToken)
+    private async Task<StoreView> ReadAtAsync(ReadScope scope, Revision revision, CancellationToken cancellationToken)
     {
         // As in the original Doozer, a revision below 1 is treated as 1.
         var at = revision < new Revision(1) ? new Revision(1) : revision;
         await WaitToReadAsync(at, cancellationToken);
-        if (FindLastPurged(scope, at.Next) is { } purged)
+        var erased = ErasedFiles.Find(Machine.History, scope, at);
+        if (await FindViewAsync(at, scope.NeedsValues ? [scope.Path] : []) is { } view)
         {
-            throw new DoozerTooLateException(
-                $"cannot read {scope} at revision {at}, because old values were purged; use revision {purged} or a later one");
-        }
-
-        if (await FindViewAsync(at, needsValues ? [scope] : []) is { } view)
-        {
-            return view;
+            return erased.RemoveFrom(view);
         }
 
         var versions = new StoreVersions(Current);
-        return versions.Covers(scope)
-            ? await _versions.ReadAsync(versions, scope, at, cancellationToken)
+        return versions.Covers(scope.Path)
+            ? await _versions.ReadAsync(versions, scope.Path, at, cancellationToken)
             : throw new DoozerTooLateException(
                 $"revision {at} is no longer in the history, which starts at revision {Machine.History.Oldest}");
     }
@@ -317,7 +307,7 @@ internal sealed class StoreRequests(ReplicaHost host, StoreWatches watches, Repl
         }
 
         var machine = await host.GetMachineAsync(cancellationToken).ConfigureAwait(false);
-        var isPurged = Array.Exists(paths, path => machine.History.IsPurged(path, revision.Next));
+        var isPurged = Array.Exists(paths, path => machine.History.FindLastPurged(new(path), revision.Next) is not null);
         try
         {
             return !isPurged && await FindViewAsync(revision, paths).ConfigureAwait(false) is { } view

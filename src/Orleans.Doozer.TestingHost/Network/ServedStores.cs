@@ -39,8 +39,6 @@ internal sealed class ServedStores(TestReplica replica, WriteFaults writes) : IS
         public Task<WriteReply> WriteAsTokenAsync(string token, WriteRequest request) =>
             writes.SendAsync(request, () => store.WriteAsTokenAsync(token, request));
 
-        public Revision? FindLastPurged(string scope, Revision from) => store.FindLastPurged(scope, from);
-
         public History History => store.History;
 
         public RequestId NewRequestId() => store.NewRequestId();
@@ -54,6 +52,9 @@ internal sealed class ServedStores(TestReplica replica, WriteFaults writes) : IS
             store.ReadAsync(read, cancellationToken);
 
         public Task<StoreView> ReadWithinAsync(string scope, DoozerRead read, CancellationToken cancellationToken) =>
+            store.ReadWithinAsync(scope, read, cancellationToken);
+
+        public Task<StoreView> ReadWithinAsync(ReadScope scope, DoozerRead read, CancellationToken cancellationToken) =>
             store.ReadWithinAsync(scope, read, cancellationToken);
 
         public Task<LeaseReply> RequestLeasesAsync(LeaseRequest request) => store.RequestLeasesAsync(request);

@@ -14,6 +14,8 @@ public sealed class WatchDeliveryTests(RoutedCluster routed) : IAsyncLifetime
     private Task _watching = Task.CompletedTask;
     private int _files;
 
+    public static TheoryData<Route> ClientRoutes => [.. Enum.GetValues<Route>().Where(route => route != Route.Directory)];
+
     private int Watches => routed.Stores.Sum(store => store.Watches.Directories.Count);
 
     public Task InitializeAsync() => Task.CompletedTask;
@@ -112,6 +114,96 @@ public sealed class WatchDeliveryTests(RoutedCluster routed) : IAsyncLifetime
         Assert.Null(await client.GetAsync($"{_directory}-other", DoozerRead.At(plain)));
     }
 
+    [Theory]
+    [MemberData(nameof(ClientRoutes))]
+    public async Task Watch_IncludesPurgedChanges_DeliversHashesAndCurrentValuesAndContinues(Route route)
+    {
+        var client = routed.Cluster.Client;
+        var erased = $"{_directory}/erased";
+        var kept = $"{_directory}/kept";
+        var first = await client.Transaction().Set(erased, "secret").Set(kept, "old").Set(kept, "new").Delete(erased).CommitAsync();
+        await PurgeAsync(_directory);
+        var from = first.Revision.Value - 3;
+        _expected.Add(new(new(from), DoozerEventKind.Purged, PurgedPath.Hash(erased), "", null));
+        _expected.Add(new(new(from + 1), DoozerEventKind.Purged, PurgedPath.Hash(kept), "", null));
+        _expected.Add(new(new(from + 2), DoozerEventKind.Set, kept, "new", null));
+        _expected.Add(new(new(from + 3), DoozerEventKind.Purged, PurgedPath.Hash(erased), "", null));
+
+        _watching = WatchAsync(route, new WatchOptions($"{_directory}/**") { From = new(from), IncludesPurged = true });
+
+        await AssertDeliveredAsync();
+        await WriteAsync(transactions: 2);
+        await AssertDeliveredAsync();
+    }
+
+    [Theory]
+    [MemberData(nameof(ClientRoutes))]
+    public async Task Watch_OfAQuietDirectory_ReportsProgressThatKeepsItsCursorInTheHistory(Route route)
+    {
+        const int Interval = 100;
+        var client = routed.Cluster.Client;
+        var start = await client.CreateAsync($"{_directory}/first", "");
+        _watching = WatchAsync(route, new WatchOptions($"{_directory}/**") { From = start, ProgressInterval = Interval });
+        var cursor = (await ReceiveAsync()).Revision;
+
+        while (routed.Stores.Any(store => store.Node.Status.OldestRevision <= start.Next))
+        {
+            var others = Enumerable.Range(0, Interval).Aggregate(client.Transaction(), (all, _) => all.Set($"{_directory}-b", ""));
+            await Task.WhenAll(others.CommitAsync(), others.CommitAsync(), others.CommitAsync());
+            var last = await client.RevisionAsync();
+            while (cursor.Value < last.Value - Interval)
+            {
+                var progress = await ReceiveAsync();
+                Assert.Equal(DoozerEventKind.Progress, progress.Kind);
+                Assert.True(progress.Revision.Value / Interval > cursor.Value / Interval, "progress is reported twice");
+                cursor = progress.Revision;
+            }
+        }
+
+        var next = await client.CreateAsync($"{_directory}/next", "");
+        Assert.Equal(next, (await routed.ClientOf(route).WaitAsync($"{_directory}/**", cursor.Next)).Revision);
+    }
+
+    [Theory]
+    [MemberData(nameof(ClientRoutes))]
+    public async Task Reads_OfARevisionBeforeAnErasure_ReturnTheOtherFiles(Route route)
+    {
+        var erased = $"{_directory}/erased";
+        var kept = $"{_directory}/kept/state";
+        var written = await routed.Cluster.Client.Transaction().Set($"{erased}/state", "").Set(kept, "").CommitAsync();
+        await routed.Cluster.Client.DeleteAsync($"{erased}/state", Revision.Clobber);
+        await PurgeAsync(erased);
+        var client = routed.ClientOf(route);
+        var before = DoozerRead.At(written.Revision);
+
+        Assert.Equal([kept], await client.WalkAsync($"{_directory}/**", before).Select(file => file.Path).ToListAsync());
+        Assert.Equal(["kept"], await client.ListAsync(_directory, before));
+        Assert.Equal(1, (await client.StatAsync(_directory, before)).Length);
+        Assert.Equal(kept, (await client.WaitAsync($"{_directory}/k*/state", new(written.Revision.Value - 1))).Path);
+        await Assert.ThrowsAsync<DoozerTooLateException>(() => client.GetAsync($"{erased}/state", before));
+    }
+
+    [Fact]
+    public async Task Poll_ForThePurgedPathsAsByAnEarlierView_IsTooLateSoThatTheViewLoadsAgain()
+    {
+        var from = await routed.Cluster.Client.CreateAsync($"{_directory}/state", "");
+        await PurgeAsync(_directory);
+        var node = routed.Stores.First().Node;
+
+        var refused = await node.WatchAsync(new(ControlPaths.PurgedVersions, from, TimeSpan.Zero, 1), default);
+        var others = await node.WatchAsync(new("/ctl/versions/*", from, TimeSpan.Zero, 1), default);
+
+        Assert.Equal(DoozerErrorCode.TooLate, refused.Status.Error);
+        Assert.Equal(PurgedPath.Hash(_directory), Assert.Single(others.Events).Text);
+    }
+
+    private async Task PurgeAsync(string path)
+    {
+        await routed.Cluster.Client.PurgeAsync(path);
+        var purge = await routed.Cluster.Client.RevisionAsync();
+        await Wait.UntilAsync(() => routed.Stores.All(store => store.Node.Current.Revision >= purge), "all nodes have the purge");
+    }
+
     private IEnumerable<MemoryBudget> Budgets() => routed.Stores.Select(store => store.Watches.Directories.Services.Memory);
 
     /// <summary>Starts the watch in the middle of a past transaction.</summary>
@@ -182,9 +274,15 @@ public sealed class WatchDeliveryTests(RoutedCluster routed) : IAsyncLifetime
     private async Task WatchAsync(Route route, Revision from) => _received.Writer.Complete(
         await Record.ExceptionAsync(() => route == Route.Directory ? SubscribeAsync(from) : EnumerateAsync(route, from)));
 
-    private async Task EnumerateAsync(Route route, Revision from)
+    private async Task WatchAsync(Route route, WatchOptions options) => _received.Writer.Complete(
+        await Record.ExceptionAsync(() => EnumerateAsync(routed.ClientOf(route).WatchAsync(options, _stop.Token))));
+
+    private Task EnumerateAsync(Route route, Revision from) =>
+        EnumerateAsync(routed.ClientOf(route).WatchAsync($"{_directory}/**", from, _stop.Token));
+
+    private async Task EnumerateAsync(IAsyncEnumerable<DoozerEvent> watch)
     {
-        await foreach (var change in routed.ClientOf(route).WatchAsync($"{_directory}/**", from, _stop.Token))
+        await foreach (var change in watch)
         {
             await _received.Writer.WriteAsync(change);
         }

@@ -44,7 +44,7 @@ public sealed class StateViewTests : IsolatedStoreTest
         Assert.Empty(await reader.View().FindAsync($"first {LongKey}"));
         Assert.Empty(await reader.View().QueryAsync(row => row.Value != 2));
 
-        // The token may not read the purges, so its view loads again.
+        // The token may not read the purges, which its view does not need.
         await writer.WriteAsync("kept", "kept");
         await writer.WriteAsync(LongKey, box: null);
         await Store.Client.PurgeAsync(DoozerPath.Parent(writer.PathOf(LongKey)));

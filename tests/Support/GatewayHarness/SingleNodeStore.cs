@@ -123,7 +123,10 @@ internal sealed class SingleNodeStore : IStoreNode, IStoreNodes, IStoreInspector
     public Task<StoreView> ReadAsync(DoozerRead read, CancellationToken cancellationToken) =>
         ReadWithinAsync(DoozerPath.Root, read, cancellationToken);
 
-    public async Task<StoreView> ReadWithinAsync(string scope, DoozerRead read, CancellationToken cancellationToken)
+    public Task<StoreView> ReadWithinAsync(string scope, DoozerRead read, CancellationToken cancellationToken) =>
+        ReadWithinAsync(new ReadScope(scope), read, cancellationToken);
+
+    public async Task<StoreView> ReadWithinAsync(ReadScope scope, DoozerRead read, CancellationToken cancellationToken)
     {
         await (OnRead?.Invoke(read, cancellationToken) ?? Task.CompletedTask);
         var view = await _store.Node.ReadWithinAsync(scope, read, cancellationToken);
@@ -138,8 +141,6 @@ internal sealed class SingleNodeStore : IStoreNode, IStoreNodes, IStoreInspector
 
     public IAsyncEnumerable<byte[]> EncodeBackup(StoreView view, Glob glob, bool withVersions) =>
         _store.Node.EncodeBackup(view, glob, withVersions);
-
-    public Revision? FindLastPurged(string scope, Revision from) => _store.Node.FindLastPurged(scope, from);
 
     public History History => _store.Node.History;
 

@@ -130,6 +130,13 @@ internal abstract class ProtocolChannel(RouteAnswer route) : IStoreChannel
             WaitMs = (int)request.MaxWait.TotalMilliseconds,
             Limit = request.Limit,
         };
+
+        // An older node rejects a request with an unknown field. Without it, that node answers TOO_LATE for a purged change.
+        if (request.IncludesPurged && route.SupportsPurged)
+        {
+            call.Purged = true;
+        }
+
         var (status, response) = await CallAsync(DoozerVerb.Follow, call, cancellationToken).ConfigureAwait(false);
         var answer = FollowAnswer.Parser.ParseFrom(response.Value);
         status = status with { Revision = new(answer.Revision) };

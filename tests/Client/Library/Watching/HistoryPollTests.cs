@@ -129,7 +129,7 @@ public sealed class HistoryPollTests
     private async Task<List<DoozerEvent>> ReadAsync()
     {
         var watches = new Watches(_cluster.Options, _cluster.Retries, _cluster.Picker);
-        var pages = watches.ReadAsync(Glob.Parse("/a"), new(10), _cluster.Id, completesTransactions: false, default);
+        var pages = watches.ReadAsync(new(Glob.Parse("/a")), new(10), _cluster.Id, completesTransactions: false, default);
         List<DoozerEvent> changes = [];
         await foreach (var page in pages.ConfigureAwait(false))
         {

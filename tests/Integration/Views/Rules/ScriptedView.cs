@@ -11,6 +11,8 @@ internal sealed class ScriptedView : IViewStore, IDisposable
 
     private static readonly StateSource Source = new(new("shop", "Default"), GrainType.Create("account"), "state");
 
+    private bool _hasJustLoaded;
+
     public ScriptedView()
     {
         var rows = new RowProjector(
@@ -41,8 +43,10 @@ internal sealed class ScriptedView : IViewStore, IDisposable
 
     public Task<ReadStatus> ReadStatusAsync(CancellationToken cancellationToken)
     {
-        if (!IsHeld)
+        // A step that completes a load reads the status again.
+        if (!IsHeld || _hasJustLoaded)
         {
+            _hasJustLoaded = false;
             return Task.FromResult(Status);
         }
 
@@ -51,11 +55,14 @@ internal sealed class ScriptedView : IViewStore, IDisposable
         return answer.Task;
     }
 
-    public Task<ChangePage> ReadChangesAsync(string glob, Revision from, ReadStatus last, CancellationToken cancellationToken) =>
+    public Task<ChangePage> ReadChangesAsync(string glob, Revision from, string? cluster, CancellationToken cancellationToken) =>
         throw new NotSupportedException("the revision never changes");
 
-    public Task<DoozerPage> ReadPageAsync(string glob, string? after, Revision revision, CancellationToken cancellationToken) =>
-        Task.FromResult(new DoozerPage([.. ListFiles()], revision, HasMore: false));
+    public Task<DoozerPage> ReadPageAsync(string glob, string? after, Revision revision, CancellationToken cancellationToken)
+    {
+        _hasJustLoaded = true;
+        return Task.FromResult(new DoozerPage([.. ListFiles()], revision, HasMore: false));
+    }
 
     public Task<DoozerEntry?> GetAsync(string path, Revision revision, CancellationToken cancellationToken) =>
         Task.FromResult(ListFiles().SingleOrDefault(file => file.Path == path));

@@ -20,6 +20,8 @@ public sealed class ViewSimulationTests
     [Theory]
     [InlineData(ViewBug.RevisionIsCached, "a row is stale")]
     [InlineData(ViewBug.PurgedChangeIsIgnored, "a row is stale")]
+    [InlineData(ViewBug.SuccessorIsNotAwaited, "a row is stale")]
+    [InlineData(ViewBug.PurgesMustPause, "a view never becomes current")]
     [InlineData(ViewBug.FenceHasNoCondition, "a value is duplicated")]
     public void Simulation_WithAnInjectedBug_FindsIt(ViewBug bug, string finding) => Assert.Contains(
         Enumerable.Range(0, 200).Select(seed => Record.Exception(new ViewWorld(seed, bug).Run)),

@@ -9,6 +9,8 @@ public enum ViewBug
     None,
     RevisionIsCached,
     PurgedChangeIsIgnored,
+    SuccessorIsNotAwaited,
+    PurgesMustPause,
     FenceHasNoCondition,
 }
 
@@ -70,6 +72,7 @@ internal sealed class ViewWorld
             }
 
             _hasFaults = false;
+            _store.KeepErasing(Files.Of(GrainId.Create(Source.Type, "erased"), StateName));
             _flows.AddRange(_silos.Select(QueryAsync));
             for (var tick = 0; _flows.Count > 0; tick++)
             {

@@ -1,4 +1,4 @@
-namespace Doozer.Cli.Calls;
+namespace Orleans.Doozer;
 
 /// <summary>The order in which a walk reaches files.</summary>
 internal static class WalkOrder
