@@ -81,18 +81,22 @@ public sealed class ExportGrain(GrainDoozer doozer, IArchive archive) : Grain<Ex
         _held = await doozer.AcquireLockAsync($"export-{shop}", cancellationToken);
         await ReadStateAsync();    // The previous holder may have advanced the cursor.
         doozer.Watch(
-            $"/orders/{shop}/**",
-            State.Cursor,
-            onChanges: (changes, _) => ExportAsync(changes, changes[^1].Revision, replace: false),
+            new($"/orders/{shop}/**") { From = State.Cursor, ProgressInterval = 10_000 },
+            onEvents: (events, _) => ExportAsync(events, events[^1].Revision, replace: false),
             onReset: (all, _) => ExportAsync(all.Changes, all.Revision, replace: true));
     }
 
     public Task StartAsync() => Task.CompletedTask;
 
-    private async Task ExportAsync(IReadOnlyList<DoozerEvent> changes, Revision last, bool replace)
+    private async Task ExportAsync(IReadOnlyList<DoozerEvent> events, Revision last, bool replace)
     {
         _held.Lost.ThrowIfCancellationRequested();
-        await archive.WriteAsync(_held.Token, changes, replace);
+        var changes = events.Where(each => each.Kind != DoozerEventKind.Progress).ToList();
+        if (changes.Count > 0 || replace)
+        {
+            await archive.WriteAsync(_held.Token, changes, replace);
+        }
+
         State.Cursor = last.Next;
         await WriteStateAsync();
     }
