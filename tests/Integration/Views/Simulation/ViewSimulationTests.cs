@@ -23,6 +23,7 @@ public sealed class ViewSimulationTests
     [InlineData(ViewBug.SuccessorIsNotAwaited, "a row is stale")]
     [InlineData(ViewBug.PurgesMustPause, "a view never becomes current")]
     [InlineData(ViewBug.FenceHasNoCondition, "a value is duplicated")]
+    [InlineData(ViewBug.OnlyOneFenceIsWritten, "a value is duplicated")]
     public void Simulation_WithAnInjectedBug_FindsIt(ViewBug bug, string finding) => Assert.Contains(
         Enumerable.Range(0, 200).Select(seed => Record.Exception(new ViewWorld(seed, bug).Run)),
         failure => failure?.Message.Contains(finding, StringComparison.Ordinal) == true);
