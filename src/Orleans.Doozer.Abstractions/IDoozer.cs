@@ -146,7 +146,7 @@ public interface IDoozer
     /// Streams changes like <see cref="WatchAsync(string, Revision?, CancellationToken)"/>, and can also report its progress and
     /// the changes that were purged.
     /// </summary>
-    /// <exception cref="DoozerTooLateException">The required history is no longer retained, or the store was replaced.</exception>
+    /// <exception cref="DoozerTooLateException">The history is no longer retained, or the store was replaced.</exception>
     /// <exception cref="NotSupportedException">This is a wrapper of the client that does not forward this method.</exception>
     IAsyncEnumerable<DoozerEvent> WatchAsync(WatchOptions options, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException(

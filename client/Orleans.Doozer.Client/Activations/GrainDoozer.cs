@@ -139,7 +139,8 @@ public sealed class GrainDoozer
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(onEvents);
-        return StartWatch(options.Glob, options.From, start => Client.WatchAsync(options with { From = start }), onEvents, onReset);
+        return StartWatch(
+            options.Glob, options.From, start => Client.WatchAsync(options with { From = start }), onEvents, onReset);
     }
 
     /// <summary>Passes all matching files to a callback, initially and after each change, until the grain deactivates.</summary>
@@ -168,7 +169,7 @@ public sealed class GrainDoozer
         stopping.ThrowIfCancellationRequested();
     }
 
-    private IDisposable StartWatch(
+    private ActivationWork StartWatch(
         string glob, Revision? from, Func<Revision?, IAsyncEnumerable<DoozerEvent>> open,
         Func<IReadOnlyList<DoozerEvent>, CancellationToken, Task> onChanges, Func<DoozerState, CancellationToken, Task>? onReset)
     {

@@ -117,7 +117,10 @@ internal sealed class Watches(DoozerClientOptions options, RetryPolicy retryPoli
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var wait = refused.Count > 0 || !options.UsesWatchStream ? options.WatchWait : TimeSpan.Zero;
-        var request = new WatchRequest(watch.Glob.Pattern, from, wait, options.PageSize) { IncludesPurged = watch.IncludesPurged };
+        var request = new WatchRequest(watch.Glob.Pattern, from, wait, options.PageSize)
+        {
+            IncludesPurged = watch.IncludesPurged,
+        };
         string? failed = null;
         for (var failures = 0; ;)
         {

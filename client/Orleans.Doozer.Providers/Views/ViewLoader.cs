@@ -7,7 +7,7 @@ namespace Orleans.Doozer;
 /// </summary>
 /// <remarks>
 /// The table has the states of its revision, with two exceptions: those after the last loaded page, and those whose value at that
-/// revision a purge has erased. Later changes replace the latter, and a step reports the table as current only if neither remains.
+/// revision a purge has erased. Later changes replace the latter, and a step returns the table only if neither remains.
 /// </remarks>
 internal sealed class ViewLoader(StateSource source, IViewStore store, RowProjector rows)
 {
@@ -92,7 +92,8 @@ internal sealed class ViewLoader(StateSource source, IViewStore store, RowProjec
             return rows.ReadAsync(change.Path, file, revision, cancellationToken);
         }
 
-        return _namesByHash.TryGetValue(PurgedPath.KeyOf(change.Path), out var name) ? Task.FromResult(new ViewChange(name)) : null;
+        var key = PurgedPath.KeyOf(change.Path);
+        return _namesByHash.TryGetValue(key, out var name) ? Task.FromResult(new ViewChange(name)) : null;
     }
 
     /// <summary>Returns the table after some changes, which the caller must make the current one.</summary>

@@ -39,7 +39,7 @@ internal static class ControlPaths
     /// <summary>Writing a path to this file removes the versions and the history at and below that path.</summary>
     public const string PurgedVersions = Root + "/versions/purge";
 
-    /// <summary>The value of <see cref="PurgedVersions"/> between purges. No file has this path, as its parent is a file.</summary>
+    /// <summary>The value of <see cref="PurgedVersions"/> between purges. No file can have this path.</summary>
     public const string NoPurge = PurgedVersions + "/done";
 
     /// <summary>The leader's limit on the size of the versions, which exists only while its memory is short.</summary>

@@ -56,7 +56,8 @@ internal sealed class WatchReader(ReplicaHost host, DirectoryTree tree, TimeProv
     /// </summary>
     private WatchReply WithholdPurges(Poll poll, WatchReply reply)
     {
-        if (poll is not { Glob.Pattern: ControlPaths.PurgedVersions, IncludesPurged: false } || reply.Events is not [var first, ..])
+        if (poll is not { Glob.Pattern: ControlPaths.PurgedVersions, IncludesPurged: false }
+            || reply.Events is not [var first, ..])
         {
             return reply;
         }

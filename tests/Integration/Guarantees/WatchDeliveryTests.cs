@@ -121,7 +121,8 @@ public sealed class WatchDeliveryTests(RoutedCluster routed) : IAsyncLifetime
         var client = routed.Cluster.Client;
         var erased = $"{_directory}/erased";
         var kept = $"{_directory}/kept";
-        var first = await client.Transaction().Set(erased, "secret").Set(kept, "old").Set(kept, "new").Delete(erased).CommitAsync();
+        var first = await client.Transaction().Set(erased, "secret").Set(kept, "old").Set(kept, "new").Delete(erased)
+            .CommitAsync();
         await PurgeAsync(_directory);
         var from = first.Revision.Value - 3;
         _expected.Add(new(new(from), DoozerEventKind.Purged, PurgedPath.Hash(erased), "", null));
@@ -148,7 +149,8 @@ public sealed class WatchDeliveryTests(RoutedCluster routed) : IAsyncLifetime
 
         while (routed.Stores.Any(store => store.Node.Status.OldestRevision <= start.Next))
         {
-            var others = Enumerable.Range(0, Interval).Aggregate(client.Transaction(), (all, _) => all.Set($"{_directory}-b", ""));
+            var others = Enumerable.Range(0, Interval)
+                .Aggregate(client.Transaction(), (all, _) => all.Set($"{_directory}-b", ""));
             await Task.WhenAll(others.CommitAsync(), others.CommitAsync(), others.CommitAsync());
             var last = await client.RevisionAsync();
             while (cursor.Value < last.Value - Interval)
