@@ -165,7 +165,14 @@ public static class DoozerProviderExtensions
         var files = new StateFiles(silo.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId, name);
         var codec = ValueCodec.Create(options.EncryptionKeys);
         var records = new RecordFiles(doozer, files.Root, codec, logger);
-        var serializer = options.GrainStorageSerializer;
+        var serializer = StateJson.Correct(options.GrainStorageSerializer, silo);
+        MemberNames? members = null;
+        if (serializer is StateJson json)
+        {
+            members = new(records, json.Resolver, json.Binder, [.. silo.GetServices<AcceptedMember>()], options.Encrypt == true);
+            json.OnClass = members.OnClass;
+        }
+
         return new(doozer, files, serializer, silo.GetRequiredService<IActivatorProvider>(), DoozerClock.Of(silo))
         {
             Callers = silo.GetRequiredService<IGrainContextAccessor>(),
@@ -176,6 +183,7 @@ public static class DoozerProviderExtensions
             ReadsBackEveryWrite = silo.GetService<IHostEnvironment>()?.IsDevelopment() == true,
             Encrypt = options.Encrypt,
             Encryption = new(records, options.Encrypt),
+            Members = members,
         };
     }
 }

@@ -58,14 +58,21 @@ internal sealed class MemberNames(
         }
     }
 
-    private Task UpdateAsync(Type root) => Task.WhenAll(StoredClass.ListReachable(root, resolver, accepted).Select(stored =>
+    private Task UpdateAsync(Type root) => Task.WhenAll(NumberedClass.ListReachable(root, resolver, accepted).Select(stored =>
     {
-        binder.BindToName(stored.Class, out var assembly, out var name);
-        var path = OrleansFiles.MemberRecord(records.Root, assembly is null ? name! : $"{name}, {assembly}");
+        var path = OrleansFiles.MemberRecord(records.Root, NameOf(stored.Class));
         return records.UpdateAsync(path, file => Decide(stored, path, file));
     }));
 
-    private DoozerWrite? Decide(StoredClass stored, string path, DoozerEntry? file)
+    // The assembly's version changes with every build, and is omitted as in $type.
+    private string NameOf(Type type)
+    {
+        binder.BindToName(type, out var assembly, out var name);
+        var parts = $"{name},{assembly}".Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        return string.Join(", ", parts.Take(2));
+    }
+
+    private DoozerWrite? Decide(NumberedClass stored, string path, DoozerEntry? file)
     {
         MemberRecord record;
         try
@@ -94,7 +101,7 @@ internal sealed class MemberNames(
 }
 
 /// <summary>Thrown for a class whose member has been renamed. Its message is a clause that ends with the remedy.</summary>
-internal sealed class RenamedMemberException(Type type, StoredMember member, string earlier) : Exception(
+internal sealed class RenamedMemberException(Type type, NumberedMember member, string earlier) : Exception(
     $"the member of {type} with the ID {member.Id} is now named '{member.Name}', but the storage has it as "
     + $"'{TerminalText.EscapeLine(earlier)}', so its stored values would be lost. Keep the stored name with Json.NET's "
     + $"[JsonProperty(\"{TerminalText.EscapeLine(earlier)}\")]. If it is a new member, give it an unused ID. To discard those values "

@@ -21,7 +21,8 @@ internal sealed class StateSerializer(
     public T Deserialize<T>(ReadOnlyMemory<byte> plain) => serializer.Deserialize<T>(plain) ?? New<T>();
 
     /// <summary>Determines whether bytes are certainly no state of any class.</summary>
-    public bool IsDamaged(ReadOnlySpan<byte> plain) => serializer is JsonGrainStorageSerializer && !StateRepair.IsJson(plain);
+    public bool IsDamaged(ReadOnlySpan<byte> plain) =>
+        serializer is StateJson or JsonGrainStorageSerializer && !StateRepair.IsJson(plain);
 
     /// <exception cref="OrleansException">The serializer has failed.</exception>
     public ReadOnlyMemory<byte> Serialize<T>(StoredState state, T value, bool isSecret)
@@ -29,6 +30,10 @@ internal sealed class StateSerializer(
         try
         {
             return serializer.SerializeToBytes(value);
+        }
+        catch (UnstorableStateException refusal)
+        {
+            throw rejections.Report(state.Grain!.Value, $"The {state} was not written, because {refusal.Message}.");
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {

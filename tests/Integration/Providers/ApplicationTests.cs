@@ -112,7 +112,7 @@ public sealed class ApplicationTests(SingleNode shared) : IClassFixture<SingleNo
     private async Task<int> UntilReadAsync(int issues)
     {
         using var timeout = new CancellationTokenSource(TestTimes.Hang);
-        await foreach (var state in shared.Client.FollowAsync(new StateFiles(_name, "readers").Root + "/**", timeout.Token))
+        await foreach (var state in shared.Client.FollowAsync(new StateFiles(_name, "readers").Root + "/*/*", timeout.Token))
         {
             var shelf = state.Files.Values.Select(file => JsonSerializer.Deserialize<Shelf>(file.Value.Span)!).SingleOrDefault();
             if (shelf?.Issues >= issues)
