@@ -11,6 +11,8 @@ public enum ViewBug
     None,
     RevisionIsCached,
     PurgedChangeIsIgnored,
+    SuccessorIsNotAwaited,
+    PurgesMustPause,
     FenceHasNoCondition,
     OnlyOneFenceIsWritten,
 }
@@ -77,6 +79,7 @@ internal sealed class ViewWorld
             }
 
             _hasFaults = false;
+            _store.KeepErasing(Files.Of(GrainId.Create(Source.Type, "erased"), StateName));
             _flows.AddRange(_silos.SelectMany(silo => silo).Select(QueryAsync));
             for (var tick = 0; _flows.Count > 0; tick++)
             {
