@@ -6,6 +6,9 @@ internal interface IDoozerGrainStorage
     /// <summary>Gets the client of the states' store.</summary>
     IDoozer Doozer { get; }
 
+    /// <summary>Gets the codec of the states' files.</summary>
+    ValueCodec Codec { get; }
+
     /// <summary>Returns the bytes of a state in memory, so that a change can be detected.</summary>
     ReadOnlyMemory<byte> Serialize(GrainId grain, string stateName, object? state);
 
@@ -14,6 +17,9 @@ internal interface IDoozerGrainStorage
 
     /// <summary>Returns the path of a state's file.</summary>
     string PathOf(GrainId grain, string stateName);
+
+    /// <summary>Returns the grain of a state's file, or null if its path is shortened, and no name record can be read.</summary>
+    Task<GrainId?> FindGrainAsync(string statePath, CancellationToken cancellationToken);
 
     /// <summary>Returns the entry in which the storage looks for the further changes of an activation's state.</summary>
     GuardedState GetState(StateGuard guard, string stateName);

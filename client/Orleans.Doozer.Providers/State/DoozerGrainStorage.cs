@@ -98,6 +98,9 @@ internal sealed class DoozerGrainStorage(
 
     public string PathOf(GrainId grain, string stateName) => files.Of(grain, stateName);
 
+    public Task<GrainId?> FindGrainAsync(string statePath, CancellationToken cancellationToken) =>
+        files.FindGrainAsync(doozer, Codec, statePath, cancellationToken);
+
     public GuardedState GetState(StateGuard guard, string stateName) => guard.GetState(this, stateName);
 
     public async ValueTask<bool> SharesStoreAsync(IDoozer client)
@@ -169,6 +172,7 @@ internal sealed class DoozerGrainStorage(
     public async Task WriteStateAsync<T>(
         string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
+        ErasedActivation.RejectWrite(Callers?.GrainContext, grainId);
         var guard = FindGuard(grainId);
         var refusals = guard?.Refusals ?? 0;
         var checks = Checks.Find(grainId, stateName);
@@ -203,6 +207,7 @@ internal sealed class DoozerGrainStorage(
     public async Task ClearStateAsync<T>(
         string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
+        ErasedActivation.RejectWrite(Callers?.GrainContext, grainId);
         var state = Locate(stateName, grainId);
         var guard = FindGuard(grainId);
         var refusals = guard?.Refusals ?? 0;

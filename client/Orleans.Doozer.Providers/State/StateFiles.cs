@@ -54,8 +54,7 @@ internal sealed class StateFiles(string serviceId, string storage)
             }
             else
             {
-                var names = file.Path.Split('/');
-                yield return Identify(file.Path, (OrleansFiles.Unescape(names[^2]), OrleansFiles.Unescape(names[^1])));
+                yield return IdentifyByPath(file.Path);
             }
         }
 
@@ -63,6 +62,24 @@ internal sealed class StateFiles(string serviceId, string storage)
         {
             yield return new(path, null, null);
         }
+    }
+
+    /// <inheritdoc cref="IDoozerGrainStorage.FindGrainAsync"/>
+    public async Task<GrainId?> FindGrainAsync(IDoozer doozer, ValueCodec codec, string path, CancellationToken cancellationToken)
+    {
+        if (OrleansFiles.FindNameRecord(path) is not { } record)
+        {
+            return IdentifyByPath(path).Grain;
+        }
+
+        var file = await doozer.GetAsync(record, default, cancellationToken).ConfigureAwait(false);
+        return file is null ? null : Identify(path, new NameRecord(file.Path, file.Value).Read(codec)).Grain;
+    }
+
+    private StoredState IdentifyByPath(string path)
+    {
+        var names = path.Split('/');
+        return Identify(path, (OrleansFiles.Unescape(names[^2]), OrleansFiles.Unescape(names[^1])));
     }
 
     /// <summary>Returns a state with its names if they really lead to its path, because an operator can write any file.</summary>

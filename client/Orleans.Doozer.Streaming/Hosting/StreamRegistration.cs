@@ -55,6 +55,7 @@ internal sealed record StreamRegistration(string Name)
         services.TryAddSingleton(provider =>
             new StateTimeouts(() => GetStores(provider).Select(static store => (store.Client.Store, store.Files))));
         services.TryAddSingleton<IStateBelongings>(static provider => provider.GetRequiredService<StateTimeouts>());
+        services.TryAddSingleton<IEventEraser, EventEraser>();
         DeclaredStateFactory.AddTo(services);
         StateGuard.AddFilter(services);
         services.AddHostedService(provider => provider.GetRequiredService<BacklogMeter>());

@@ -7,7 +7,10 @@ namespace Orleans.Doozer.Streaming;
 internal sealed class BatchDecoder(Serializer serializer, ValueCodec codec)
 {
     /// <summary>Determines whether a file is encrypted with a key that this process does not have.</summary>
-    public bool LacksKey(DoozerEntry file)
+    public bool LacksKey(DoozerEntry file) => LacksKey(file, codec);
+
+    /// <inheritdoc cref="LacksKey(DoozerEntry)"/>
+    public static bool LacksKey(DoozerEntry file, ValueCodec codec)
     {
         if (FindKeyId(file) is not { } id)
         {

@@ -45,6 +45,6 @@ internal static class BatchFile
     }
 
     // Only the overload for text accepts an empty key.
-    private static StreamId CreateStreamId(byte[] space, byte[] key) =>
+    public static StreamId CreateStreamId(byte[] space, byte[] key) =>
         key.Length == 0 ? StreamId.Create(Encoding.UTF8.GetString(space), "") : StreamId.Create(space, key);
 }

@@ -30,6 +30,12 @@ internal sealed class SubscriptionFinder
         }
     }
 
+    /// <summary>Gets whether the provider has explicit subscriptions at all.</summary>
+    public bool HasExplicit => _hasExplicit;
+
+    /// <summary>Returns the classes that subscribe implicitly, whether or not they are running.</summary>
+    public Task<ImplicitSubscriber[]> ListImplicitAsync() => _implicit?.GetAsync() ?? Task.FromResult<ImplicitSubscriber[]>([]);
+
     /// <summary>Records the implicit subscribers of the active silos, unless that was done a moment ago.</summary>
     public Task RecordImplicitSubscribersAsync() => _implicit?.GetAsync() ?? Task.CompletedTask;
 

@@ -10,6 +10,8 @@ internal sealed class MovedStorage(IGrainStorage doozer, CopyGate gate)
 
     public IDoozer Doozer => ((IDoozerGrainStorage)doozer).Doozer;
 
+    public ValueCodec Codec => ((IDoozerGrainStorage)doozer).Codec;
+
     public Task PassGateAsync(CancellationToken cancellationToken) => gate.RunAsync(() => Task.CompletedTask, cancellationToken);
 
     public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
@@ -38,6 +40,9 @@ internal sealed class MovedStorage(IGrainStorage doozer, CopyGate gate)
         ((IDoozerGrainStorage)doozer).Serialize(grain, stateName, state);
 
     public string PathOf(GrainId grain, string stateName) => ((IDoozerGrainStorage)doozer).PathOf(grain, stateName);
+
+    public Task<GrainId?> FindGrainAsync(string statePath, CancellationToken cancellationToken) =>
+        ((IDoozerGrainStorage)doozer).FindGrainAsync(statePath, cancellationToken);
 
     public GuardedState GetState(StateGuard guard, string stateName) => ((IDoozerGrainStorage)doozer).GetState(guard, stateName);
 
