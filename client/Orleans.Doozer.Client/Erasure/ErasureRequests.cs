@@ -7,7 +7,9 @@ internal static class ErasureRequests
 {
     private const int PageFiles = 1000;
 
-    /// <summary>Enumerates files, each page at its own revision. Another erasure's purge could abort a walk at one revision.</summary>
+    /// <summary>
+    /// Enumerates files, each page at its own revision. Another erasure's purge could abort a walk at one revision.
+    /// </summary>
     public static async IAsyncEnumerable<DoozerEntry> ScanAsync(
         this IDoozer doozer, string glob, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -26,7 +28,8 @@ internal static class ErasureRequests
     }
 
     /// <summary>Returns the paths of the files in a directory.</summary>
-    public static async Task<List<string>> ListFilesAsync(this IDoozer doozer, string directory, CancellationToken cancellationToken) =>
+    public static async Task<List<string>> ListFilesAsync(
+        this IDoozer doozer, string directory, CancellationToken cancellationToken) =>
         await doozer.ScanAsync($"{directory}/*", cancellationToken).Select(static file => file.Path)
             .ToListAsync(cancellationToken).ConfigureAwait(false);
 
@@ -40,7 +43,9 @@ internal static class ErasureRequests
         }
     }
 
-    /// <summary>Fails if the client's access token may not purge. The transaction changes nothing, because its condition is false.</summary>
+    /// <summary>
+    /// Fails if the client's access token may not purge. The transaction changes nothing, because its condition is false.
+    /// </summary>
     public static Task RequirePurgePermissionAsync(this IDoozer doozer, CancellationToken cancellationToken)
     {
         const string Purge = ControlPaths.PurgedVersions;

@@ -14,7 +14,9 @@ internal interface IEventErasure
     /// <summary>Gets the clients through which it purges.</summary>
     IEnumerable<IDoozer> Clients { get; }
 
-    /// <summary>Removes what was found, except the event that the caller is handling, whose redelivery repeats a failed erasure.</summary>
+    /// <summary>
+    /// Removes what was found, except the event that the caller is handling, whose redelivery repeats a failed erasure.
+    /// </summary>
     Task DiscardAsync(CancellationToken cancellationToken);
 
     /// <summary>Removes what has arrived since, and the event that the caller is handling, and purges the provider.</summary>

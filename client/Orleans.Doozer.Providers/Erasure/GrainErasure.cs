@@ -58,7 +58,8 @@ internal sealed class GrainErasure(IGrainContext caller, GrainId grain, GrainEra
 
         if (eraser is null && _directories.IsEmpty)
         {
-            throw ErasureRefusal.Create("this silo has no Doozer grain storage, reminders or streams", "Erase it in its own provider");
+            throw ErasureRefusal.Create(
+                "this silo has no Doozer grain storage, reminders or streams", "Erase it in its own provider");
         }
 
         await RequireFinishedCopyAsync(cancellationToken);

@@ -41,7 +41,8 @@ internal sealed class ErasureDecoder(ValueCodec codec)
         catch (ValueCodecException exception) when (BatchDecoder.LacksKey(file, codec))
         {
             throw ErasureRefusal.Create(
-                $"{file.Path} may name it, and cannot be read: {exception.Message}", "Give the silo that key, or delete the file");
+                $"{file.Path} may name it, and cannot be read: {exception.Message}",
+                "Give the silo that key, or delete the file");
         }
         catch (ValueCodecException)
         {

@@ -58,7 +58,8 @@ internal sealed class EventErasure(ProviderSearch search, GrainId grain, bool di
     }
 
     private InvalidOperationException CreateBusyError() => ErasureRefusal.Create(
-        $"events for it keep arriving in the stream provider '{search.Store.Provider}'", "Stop their publisher, and repeat the call");
+        $"events for it keep arriving in the stream provider '{search.Store.Provider}'",
+        "Stop their publisher, and repeat the call");
 
     private void RequireConsent(string obstacle)
     {

@@ -18,9 +18,9 @@ internal sealed record IndexedGrain(List<IndexedStream> Streams, List<string> Po
 /// were appended since the previous one.
 /// </summary>
 /// <remarks>
-/// The invariant: after an update, each batch that existed at its start, and still exists, is known by one of the paths that it has
-/// had. The directories are read in the order in which a batch passes through them. A move to a queue gives a new name, so the
-/// queues' revision is read after the scheduled batches.
+/// The invariant: after an update, each batch that existed at its start, and still exists, is known by one of the paths that it
+/// has had. The directories are read in the order in which a batch passes through them. A move to a queue gives a new name, so
+/// the queues' revision is read after the scheduled batches.
 /// </remarks>
 internal sealed class EventIndex(StreamStore store, SubscriptionFinder finder)
 {

@@ -13,10 +13,14 @@ internal sealed class FoundEvents
     /// <summary>Gets the records that name the grain as a failed subscriber of a stream which is not its own.</summary>
     public List<string> ForeignRecords { get; } = [];
 
-    /// <summary>Gets the files that need no consent: named timeouts, their pointers, and the records of its own streams.</summary>
+    /// <summary>
+    /// Gets the files that need no consent: named timeouts, their pointers, and the records of its own streams.
+    /// </summary>
     public List<string> Belongings { get; } = [];
 
-    /// <summary>Gets or sets whether a scheduled batch has left, so that it may now have a path which the search has missed.</summary>
+    /// <summary>
+    /// Gets or sets whether a scheduled batch has left, so that it may now have a path which the search has missed.
+    /// </summary>
     public bool MayBeIncomplete { get; set; }
 }
 
@@ -58,7 +62,7 @@ internal sealed class GrainEvents(ProviderSearch search, GrainId grain, HashSet<
             {
                 throw ErasureRefusal.Create(
                     $"the stream {search.Store.Provider}/{stream.Id} has events for it and for other subscribers",
-                    "Wait for their delivery, or if they are all this grain's, list the stream with AddStream and set DiscardEvents");
+                    "Wait for their delivery, or if they are all this grain's, list it with AddStream and set DiscardEvents");
             }
         }
 
@@ -70,7 +74,8 @@ internal sealed class GrainEvents(ProviderSearch search, GrainId grain, HashSet<
             List<string> existing = [];
             foreach (var chunk in paths.Where(path => !_gone.Contains(path)).Chunk(DoozerTransaction.MaxParts))
             {
-                var answers = await Task.WhenAll(chunk.Select(path => ExistsAsync(path, cancellationToken))).ConfigureAwait(false);
+                var answers = await Task.WhenAll(chunk.Select(path => ExistsAsync(path, cancellationToken)))
+                    .ConfigureAwait(false);
                 var exists = chunk.Zip(answers).ToLookup(static each => each.Second, static each => each.First);
                 existing.AddRange(exists[true]);
                 _gone.UnionWith(exists[false]);

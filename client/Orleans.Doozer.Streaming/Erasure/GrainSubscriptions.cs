@@ -43,7 +43,8 @@ internal sealed class GrainSubscriptions(ProviderSearch search, GrainId grain)
 
         foreach (var directory in _directories)
         {
-            await new GrainDirectory(search.Records!.Doozer, directory).DeleteMarkersAsync(cancellationToken).ConfigureAwait(false);
+            await new GrainDirectory(search.Records!.Doozer, directory).DeleteMarkersAsync(cancellationToken)
+                .ConfigureAwait(false);
         }
     }
 

@@ -40,7 +40,8 @@ internal sealed class ProviderSearch
 
     /// <inheritdoc cref="SubscriptionIndex.Find"/>
     public Task<List<SubscriptionRecord>> FindRecordsAsync(GrainId grain, CancellationToken cancellationToken) =>
-        _subscriptions?.QueryAsync(index => index.Find(grain), cancellationToken) ?? Task.FromResult<List<SubscriptionRecord>>([]);
+        _subscriptions?.QueryAsync(index => index.Find(grain), cancellationToken)
+            ?? Task.FromResult<List<SubscriptionRecord>>([]);
 
     public async Task<PubSubSubscriptionState[]> GetSubscriptionsAsync(StreamId stream)
     {
@@ -53,7 +54,9 @@ internal sealed class ProviderSearch
         return await _orleans.GetConsumersAsync(grains, new(Store.Provider, stream)).ConfigureAwait(false);
     }
 
-    /// <summary>Returns the streams of this provider that share a record. A namespace and a key can both contain slashes.</summary>
+    /// <summary>
+    /// Returns the streams of this provider that share a record. A namespace and a key can both contain slashes.
+    /// </summary>
     /// <exception cref="InvalidOperationException">The record's stream is unknown.</exception>
     public IEnumerable<StreamId> StreamsOf(SubscriptionRecord record)
     {

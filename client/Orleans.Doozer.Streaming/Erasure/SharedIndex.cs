@@ -7,7 +7,8 @@ namespace Orleans.Doozer.Streaming;
 /// <param name="create">Returns an empty index.</param>
 /// <param name="updateAsync">Brings an index up to date. After a failure, the next update must make up for it.</param>
 /// <param name="time">The clock.</param>
-internal sealed class SharedIndex<TIndex>(Func<TIndex> create, Func<TIndex, CancellationToken, Task> updateAsync, TimeProvider time)
+internal sealed class SharedIndex<TIndex>(
+    Func<TIndex> create, Func<TIndex, CancellationToken, Task> updateAsync, TimeProvider time)
     where TIndex : class
 {
     // An index only grows, and has the keys of erased grains, so it is dropped regularly.

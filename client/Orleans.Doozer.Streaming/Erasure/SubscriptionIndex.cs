@@ -11,8 +11,8 @@ namespace Orleans.Doozer.Streaming;
 internal sealed record SubscriptionRecord(string Path, Revision Revision, string? Key, bool IsCleared, int[]? Texts);
 
 /// <summary>
-/// Finds the records that may have a grain's subscriptions, so that an erasure need not activate every rendezvous grain. The class
-/// of a record is not public, so this only searches its strings, and the rendezvous grain gives the answer.
+/// Finds the records that may have a grain's subscriptions, so that an erasure need not activate every rendezvous grain. The
+/// class of a record is not public, so this only searches its strings, and the rendezvous grain gives the answer.
 /// </summary>
 internal sealed class SubscriptionIndex(IDoozerGrainStorage storage)
 {

@@ -18,10 +18,15 @@ public sealed class CustomerErasureTests
     private static readonly string[] Personal = [Key, EndOfLongKey, Address, Event];
 
     /// <param name="returnsEarly">Whether the stopped node returns before the stated time, or must copy a snapshot.</param>
+    /// <param name="isOneCall">
+    /// Whether the grain calls <c>EraseGrainAsync</c>, or takes the two steps with <c>PurgeGrainAsync</c>.
+    /// </param>
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Recipe_OneNodeIsDown_ErasesValuesAndKeysFromAllFiles(bool returnsEarly)
+    [InlineData(true, true)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(false, false)]
+    public async Task Recipe_OneNodeIsDown_ErasesValuesAndKeysFromAllFiles(bool returnsEarly, bool isOneCall)
     {
         await using var application = new StreamApplication
         {
@@ -42,6 +47,11 @@ public sealed class CustomerErasureTests
         var directories = cluster.Nodes.Select(node => cluster.GetService<NodeIdentity>(node.Index).Directory!.Path).ToList();
         IErasedCustomer[] customers = [Customer(Key), Customer(new string('k', 300) + EndOfLongKey)];
         await Task.WhenAll(customers.Select(customer => customer.RegisterAsync(Address)));
+        if (isOneCall)
+        {
+            await Task.WhenAll(customers.Select(customer => customer.SubscribeAndScheduleAsync(Event)));
+        }
+
         await Customer("bob").RegisterAsync(KeptAddress);
         await application.StreamOf(Key).OnNextAsync(new(0) { Body = Encoding.UTF8.GetBytes(Event) });
         await application.Inbox.ExpectAsync(Key, 0);
@@ -51,8 +61,16 @@ public sealed class CustomerErasureTests
         await Assert.ThrowsAsync<InvalidOperationException>(Customer("bob").PurgeAsync);
 
         await cluster.StopNodeAsync(Stopped);
-        await Task.WhenAll(customers.Select(customer => customer.EraseAsync()));
-        await ErasedCustomer.PurgeEventsAsync(cluster.Client);
+        if (isOneCall)
+        {
+            await Task.WhenAll(customers.Select(customer => customer.EraseAsync()));
+        }
+        else
+        {
+            await Task.WhenAll(customers.Select(customer => customer.EraseInStepsAsync()));
+            await ErasedCustomer.PurgeEventsAsync(cluster.Client);
+        }
+
         if (returnsEarly)
         {
             await cluster.StartNodeAsync(Stopped);

@@ -1,10 +1,17 @@
+using System.Text;
+using Orleans.Streams;
+
 namespace Orleans.Doozer.Streaming.Tests;
 
 public interface IErasedCustomer : IGrainWithStringKey
 {
     Task RegisterAsync(string address);
 
+    Task SubscribeAndScheduleAsync(string text);
+
     Task EraseAsync();
+
+    Task EraseInStepsAsync();
 
     Task PurgeAsync();
 }
@@ -25,7 +32,24 @@ public sealed class ErasedCustomer([PersistentState("profile")] IPersistentState
         await this.RegisterOrUpdateReminder("renew", TimeSpan.FromDays(1), TimeSpan.FromDays(1));
     }
 
-    public async Task EraseAsync()
+    public async Task SubscribeAndScheduleAsync(string text)
+    {
+        var stream = this.GetStreamProvider(StreamApplication.Provider).GetStream<Numbered>("orders", this.GetPrimaryKeyString());
+        var item = new Numbered(0) { Body = Encoding.UTF8.GetBytes(text) };
+        await stream.SubscribeAsync((_, _) => Task.CompletedTask);
+        await profile.WriteStateAsync(commit =>
+        {
+            commit.Publish(stream, item, TimeSpan.FromDays(90));
+            commit.Schedule("expiry", stream, item, TimeSpan.FromDays(90));
+        });
+    }
+
+    public Task EraseAsync() => this.EraseGrainAsync(new() { DiscardEvents = true });
+
+    /// <summary>
+    /// Runs the first of the two steps that earlier manuals show. <see cref="PurgeEventsAsync"/> is the second.
+    /// </summary>
+    public async Task EraseInStepsAsync()
     {
         foreach (var reminder in await this.GetReminders())
         {

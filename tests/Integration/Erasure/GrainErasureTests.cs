@@ -1,0 +1,337 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Doozer.Integration.Tests;
+using Orleans.Runtime.Placement;
+using Orleans.Streams;
+using static Orleans.Doozer.Streaming.Tests.ErasureApplication;
+
+namespace Orleans.Doozer.Streaming.Tests;
+
+/// <summary>What <c>EraseGrainAsync</c> removes, and what it leaves to other grains.</summary>
+[Trait(Tier.Name, Tier.Ci)]
+public sealed class GrainErasureTests
+{
+    private const string Ann = "ann-4711";
+    private const string Bob = "bob-4712";
+
+    [Theory]
+    [InlineData("plain")]
+    [InlineData("encrypted")]
+    [InlineData("long key")]
+    [InlineData("slashes")]
+    public async Task Erasure_GrainHasFilesOfEachKind_LeavesOnlyThoseOfOthers(string route)
+    {
+        var key = route switch
+        {
+            "long key" => $"{new string('k', 300)}{Ann}",
+            "slashes" => $"tenant/\"é\"/{Ann}",
+            _ => Ann,
+        };
+        await using var application = await StartAsync(silo => silo.Services.ConfigureAll<DoozerGrainStorageOptions>(
+            storage => (storage.Encrypt, storage.EncryptionKeys) = (route == "encrypted", Batches.Keys)),
+            streams => streams.EncryptionKeys = Batches.Keys);
+        await application.RegisterWithEventsAsync(key);
+        await application.RegisterWithEventsAsync(Bob);
+        var earlier = await FindAsync(application.Store, Ann);
+        var others = await FindAsync(application.Store, Bob);
+
+        await application.EraseAsync(key, Discard());
+
+        await RequireErasedAsync(application.Store, Ann, earlier);
+        Assert.Equal(
+            others.Select(file => file.Revision), (await FindAsync(application.Store, Bob)).Select(file => file.Revision));
+        Assert.Equal(2, await application.CountAsync("applied/*/*/*"));
+    }
+
+    [Fact]
+    public async Task Erasure_OnlyStatesRemindersAndNamedTimeouts_NeedsNoFlag()
+    {
+        await using var application = await StartAsync();
+        await application.RegisterAsync(Ann);
+        await application.RunAsync(Ann, grain => SubscribeAsync(grain, StreamOf(grain, Orders)));
+        var earlier = await FindAsync(application.Store, Ann);
+        await application.RunAsync(
+            Ann, async grain => await (await StreamOf(grain, Orders).GetAllSubscriptionHandles())[0].UnsubscribeAsync());
+
+        await application.EraseAsync(Ann);
+
+        await RequireErasedAsync(application.Store, Ann, earlier);
+    }
+
+    [Fact]
+    public async Task Erasure_GrainHasAReminder_UnregistersItWithOrleans()
+    {
+        ConcurrentQueue<string> calls = [];
+        await using var application = await StartAsync(silo => silo.AddOutgoingGrainCallFilter(call =>
+        {
+            calls.Enqueue(call.MethodName);
+            return call.Invoke();
+        }));
+        await application.RegisterAsync(Ann);
+
+        await application.EraseAsync(Ann);
+
+        Assert.Contains(nameof(IReminderService.UnregisterReminder), calls);
+    }
+
+    [Fact]
+    public async Task Activation_AfterItsErasure_CannotWriteAndIsReplaced()
+    {
+        await using var application = await StartAsync();
+        await application.RunAsync(Ann, grain => grain.CommitAsync(_ => grain.Box.Value = 7));
+
+        await application.RunAsync(Ann, async grain =>
+        {
+            await grain.EraseGrainAsync();
+            await CommitApplication.ThrowsAsync(((OnceGrain)grain).Archive.WriteStateAsync, "EraseGrainAsync");
+            await CommitApplication.ThrowsAsync(((OnceGrain)grain).Archive.ClearStateAsync, "EraseGrainAsync");
+        });
+
+        await application.RunAsync(Ann, grain => Task.Run(() => Assert.Equal(0, grain.Box.Value)));
+        Assert.Empty(await FindAsync(application.Store, Ann));
+    }
+
+    [Fact]
+    public async Task Erasure_OthersSubscribeToItsExplicitStream_KeepsTheirEventsAndSubscriptions()
+    {
+        await using var application = await StartAsync();
+        await application.RunAsync(Ann, grain => SubscribeAsync(grain, StreamOf(grain, "news", "all")));
+        await application.RunAsync(Bob, grain => SubscribeAsync(grain, StreamOf(grain, "news", "all")));
+        await application.RunAsync(
+            Bob, grain => grain.CommitAsync(commit => commit.Publish(StreamOf(grain, "news", "all"), new(1), Later)));
+        await application.FailAsync("news", "all");
+        var earlier = await FindAsync(application.Store, Ann);
+
+        await application.EraseAsync(Ann, Discard());
+
+        await RequireErasedAsync(application.Store, Ann, earlier);
+        Assert.Equal((1, 1), (await application.CountAsync("delayed/*/*"), await application.CountAsync("failed/*/*")));
+        await application.RunAsync(
+            Bob, async grain => Assert.Single(await StreamOf(grain, "news", "all").GetAllSubscriptionHandles()));
+    }
+
+    [Fact]
+    public async Task Erasure_StreamIsListed_DiscardsItsEventsAndTheSubscriptionsOfOthers()
+    {
+        await using var application = await StartAsync();
+        await application.RunAsync(Bob, grain => SubscribeAsync(grain, StreamOf(grain, "audit", $"of-{Ann}")));
+        await application.FailAsync("audit", $"of-{Ann}");
+        var earlier = await FindAsync(application.Store, Ann);
+
+        await application.RunAsync(
+            Ann, grain => grain.EraseGrainAsync(Discard().AddStream(StreamOf(grain, "audit", $"of-{Ann}"))));
+
+        await RequireErasedAsync(application.Store, Ann, earlier);
+    }
+
+    [Theory]
+    [InlineData(Own)]
+    [InlineData(Orders)]
+    public async Task Erasure_InTheGrainsOwnHandler_ErasesThatEventToo(string space)
+    {
+        await using var application = await StartAsync();
+        await application.RegisterAsync(Ann);
+        if (space == Orders)
+        {
+            await application.RunAsync(Ann, grain => SubscribeAsync(grain, StreamOf(grain, Orders)));
+        }
+
+        var outcome = new TaskCompletionSource<Task>();
+        application.Commits.Scripts.Handler = (grain, _, _) =>
+        {
+            var erasure = EraseAndCheckAsync(grain);
+            outcome.TrySetResult(erasure);
+            return erasure;
+        };
+
+        await application.Commits.Streams.StreamOf(Ann, space).OnNextAsync(new(1));
+
+        await outcome.Task.Unwrap().WaitAsync(TestTimes.Hang);
+
+        async Task EraseAndCheckAsync(ICommitter grain)
+        {
+            var earlier = await FindAsync(application.Store, Ann);
+            await grain.EraseGrainAsync(new() { DiscardEvents = space == Orders });
+            await RequireErasedAsync(application.Store, Ann, earlier);
+        }
+    }
+
+    [Theory]
+    [InlineData("store")]
+    [InlineData("cluster")]
+    public async Task Erasure_ProviderHasItsOwnPlace_ErasesItsDeliveredAndFailedEvents(string place)
+    {
+        await using var far =
+            await TestCluster.StartAsync(1, options => options.ConfigureNode = (_, node) => node.Stores.Add("second"));
+        await using var application = await StartAsync(
+            silo => _ = place == "store"
+                ? silo.AddDoozerStreams("own", streams => streams.Store = "second")
+                : silo.AddDoozerStreams("own", far.ConnectionString),
+            configure: options => options.ConfigureNode = (_, node) => node.Stores.Add("second"));
+        var store = application.Commits.Silo.GetRequiredKeyedService<StreamStore>("own").Client;
+        var start = await store.RevisionAsync();
+        await application.RunAsync(Ann, grain => StreamOf(grain, Own, provider: "own").OnNextAsync(new(1)));
+        var delivered = await store.WaitAsync("/orleans-stream/shop/own/?/*", start.Next);
+        await application.RunAsync(Ann, grain => StreamOf(grain, Own, provider: "own").OnNextAsync(new(-1)));
+        await store.WaitAsync("/orleans-stream/shop/own/failed/?/*", start.Next).WaitAsync(TestTimes.Hang);
+        var earlier = await FindAsync(store, Ann);
+
+        await application.EraseAsync(Ann, Discard());
+
+        await RequireErasedAsync(store, Ann, [.. earlier, new(delivered.Path, delivered.Value, delivered.Revision)]);
+    }
+
+    [Fact]
+    public async Task Erasure_OnARoutingSilo_LeavesNothing()
+    {
+        await using var application = await StartAsync();
+        var routing = (await application.Commits.Streams.Cluster.AddRoutingSiloAsync()).SiloAddress;
+        var key = "";
+        var isRouting = false;
+        await Wait.UntilAsync(PlaceAsync, "the new silo gets grains");
+        await application.RegisterWithEventsAsync(key);
+        var earlier = await FindAsync(application.Store, key);
+
+        await application.EraseAsync(key, Discard());
+
+        await RequireErasedAsync(application.Store, key, earlier);
+
+        async Task<bool> PlaceAsync()
+        {
+            key = CommitApplication.NewKey();
+            RequestContext.Set(IPlacementDirector.PlacementHintKey, routing);
+            await application.RunAsync(
+                key, grain => Task.FromResult(isRouting = routing.Equals(grain.GrainContext.Address.SiloAddress)));
+            return isRouting;
+        }
+    }
+
+    [Fact]
+    public async Task Erasure_StoreIsFull_LeavesNothing()
+    {
+        await using var application =
+            await StartAsync(configure: options => options.ConfigureNode = (_, node) => node.MaxStoreBytes = 1 << 20);
+        await application.RegisterWithEventsAsync(Ann);
+        var earlier = await FindAsync(application.Store, Ann);
+        foreach (var size in new[] { 100_000, 5000, 100 })
+        {
+            var refusal = await Assert.ThrowsAsync<DoozerException>(() => FillAsync(size));
+            Assert.True(refusal.IsFull);
+        }
+
+        await application.EraseAsync(Ann, Discard());
+
+        await RequireErasedAsync(application.Store, Ann, earlier);
+
+        async Task FillAsync(int size)
+        {
+            for (var index = 0; index < 1000; index++)
+            {
+                await application.Store.CreateAsync($"/filler/{size}-{index}", new byte[size]);
+            }
+        }
+    }
+
+    [Fact]
+    public async Task InactiveGrain_StateCannotBeRead_IsErasedByAnother()
+    {
+        await using var application = await StartAsync();
+        await application.RegisterWithEventsAsync(Ann);
+        var earlier = await FindAsync(application.Store, Ann);
+        IGrainContext activation = null!;
+        await application.RunAsync(Ann, grain => Task.FromResult(activation = grain.GrainContext));
+        await CommitApplication.ThrowsAsync(EraseAsync, "active");
+        Assert.Equal(earlier.Count, (await FindAsync(application.Store, Ann)).Count);
+        activation.Deactivate(new(DeactivationReasonCode.ApplicationRequested, "The test needs an inactive grain."));
+        await activation.Deactivated;
+        var state = earlier.Single(file => file.Path.StartsWith("/grain/shop/Default/", StringComparison.Ordinal));
+        await application.Store.SetAsync(state.Path, "{ damaged", state.Revision);
+
+        await EraseAsync();
+
+        await RequireErasedAsync(application.Store, Ann, earlier);
+
+        Task EraseAsync() => application.RunAsync(Bob, grain => grain.EraseInactiveGrainAsync(activation.GrainId, Discard()));
+    }
+
+    [Fact]
+    public async Task Erasure_EachOfItsWritesFailsOnce_IsCompletedByARepetition()
+    {
+        await using var application = await StartObservedAsync();
+        var hasFailed = true;
+        var step = 0;
+        while (hasFailed)
+        {
+            step++;
+            var key = CommitApplication.NewKey();
+            await application.RegisterWithEventsAsync(key);
+            var earlier = await FindAsync(application.Store, key);
+            var remaining = step;
+            application.Client.BeforeCommit = () =>
+                Interlocked.Decrement(ref remaining) == 0
+                    ? throw new DoozerUnavailableException("the request was lost")
+                    : Task.CompletedTask;
+
+            hasFailed = await Record.ExceptionAsync(() => application.EraseAsync(key, Discard())) is not null;
+            if (hasFailed)
+            {
+                await application.EraseAsync(key, Discard());
+            }
+
+            Assert.Equal(remaining <= 0, hasFailed);
+            await RequireErasedAsync(application.Store, key, earlier);
+        }
+
+        Assert.InRange(step, 10, 40);
+    }
+
+    /// <param name="glob">The beginning of the glob after whose read the batch moves.</param>
+    [Theory]
+    [InlineData("delayed/")]
+    [InlineData("?/")]
+    [InlineData("blocked/")]
+    public async Task Search_BatchMovesToItsQueueMeanwhile_StillFindsIt(string glob)
+    {
+        await using var application = await StartObservedAsync();
+        await application.RunAsync(
+            Ann, grain => grain.CommitAsync(commit => commit.Publish(StreamOf(grain, Own), new(-1), Later)));
+        var scheduled = await application.Store.WalkAsync($"{StreamApplication.Root}/delayed/*/*").ToListAsync();
+        var move = DelayedBatches.PlanMoves(scheduled, DateTimeOffset.MaxValue).Single();
+        application.Client.AfterPage = (read, _) => read.StartsWith($"{StreamApplication.Root}/{glob}", StringComparison.Ordinal)
+            ? application.Store.CommitAsync(move)
+            : Task.CompletedTask;
+
+        await CommitApplication.ThrowsAsync(() => application.EraseAsync(Ann), nameof(GrainErasureOptions.DiscardEvents));
+
+        Assert.Single(await application.Store.WalkAsync("/grain/shop/Default/*/*").ToListAsync());
+    }
+
+    [Fact]
+    public async Task Erasures_OthersHaveScheduledEvents_DoNotEachReadThem()
+    {
+        const int Others = 3000;
+        const int Erased = 24;
+        await using var application = await StartObservedAsync();
+        var directory = DelayedBatches.DirectoryOf(StreamApplication.Root, 0, DateTimeOffset.UtcNow + Later);
+        var batches =
+            Enumerable.Range(0, Others).Select(number => BatchFile.Write(Batches.Stream(number), [1], null, Batches.Serializer));
+        var appends = batches.Select(batch => new DoozerWrite(WriteKind.Append, directory, batch));
+        foreach (var writes in appends.Chunk(DoozerTransaction.MaxParts))
+        {
+            await application.Store.CommitAsync(new([], writes, []));
+        }
+
+        var read = 0;
+        application.Client.AfterPage = (_, page) => Task.FromResult(Interlocked.Add(ref read, page.Entries.Length));
+
+        await Parallel.ForAsync(0, Erased, new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (number, _) =>
+        {
+            await application.RegisterAsync($"{Ann}-{number}");
+            await application.EraseAsync($"{Ann}-{number}");
+        });
+
+        Assert.InRange(read, Others, 3 * Others);
+        Assert.Equal(Others, await application.CountAsync("delayed/*/*"));
+        Assert.Empty(await FindAsync(application.Store, Ann));
+    }
+}
