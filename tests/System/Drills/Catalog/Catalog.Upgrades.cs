@@ -78,6 +78,27 @@ internal static partial class Catalog
         };
     }
 
+    public static Drill UpgradeViews(DrillOptions options)
+    {
+        var customers = new Customers(
+            options.RequiredFile("--last", "The sample application with the last version's packages."),
+            options.RequiredFile("--next", "The same with this version's packages."));
+        return new("silos views", "Upgrades the sample's three silos one after the other, under sign-ups and queries.")
+        {
+            Hosts = Hosts.Embedded,
+            Start = Hold.None,
+            Workloads = [customers],
+
+            // After the rollback, the last version loads its views from states that both versions have written.
+            Faults =
+            [
+                customers.Replace(0, isNew: true), customers.Replace(1, isNew: true), customers.Replace(0, isNew: false),
+                customers.Replace(0, isNew: true), customers.Replace(2, isNew: true),
+            ],
+            Recovery = Hold.None,
+        };
+    }
+
     public static Drill UpgradeStreams(DrillOptions options)
     {
         var events = new UpgradedStreams(

@@ -16,7 +16,7 @@ internal static partial class Catalog
         Locks, Jobs, Midnight, States, Features,
         Silos, Outages, Partitions, Runbooks,
         Streams, SeparateStreams, FullStreams, Commits,
-        Upgrade, Migrate, Routed, UpgradeStreams,
+        Upgrade, Migrate, Routed, UpgradeViews, UpgradeStreams,
     ];
 
     /// <summary>Returns the watches, and the loads of a routing silo and a second store in the runs that have them.</summary>
