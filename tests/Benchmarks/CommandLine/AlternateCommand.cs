@@ -17,6 +17,8 @@ internal static class AlternateCommand
 {
     private const string Carts = "carts";
     private const string Text = "text";
+    private const string Activations = "activations";
+    private const string Views = "views";
     private const string Streams = "streams";
 
     // These fill the history, and let the JIT compiler finish. An event takes two revisions.
@@ -31,9 +33,15 @@ internal static class AlternateCommand
     private static readonly Option<string?> Redis3 = new("--redis3") { Description = "The redis-server of redis3; 7.2 or later" };
     private static readonly Option<string> Load = new Option<string>("--load")
     {
-        Description = "Writes of shopping carts, writes of 1 kB of text, or stream events",
+        Description = "Writes of shopping carts or of 1 kB of text, activations that read a cart, writes of carts with a view "
+            + "and a unique key, or stream events",
         DefaultValueFactory = _ => Carts,
-    }.AcceptOnlyFromAmong(Carts, Text, Streams);
+    }.AcceptOnlyFromAmong(Carts, Text, Activations, Views, Streams);
+
+    private static readonly Option<int?> WarmUp = new("--warm-up")
+    {
+        Description = "The operations before the first turn. The default fills the history",
+    };
 
     private static readonly Option<int[]> StreamCounts = new("--streams")
     {
@@ -57,7 +65,7 @@ internal static class AlternateCommand
     {
         var command = new Command("alternate", "State writes or streams in short turns: throughput, CPU time and memory")
         {
-            Load, Systems, Other, StreamCounts, Gzip, Binary, Rounds, Turns, Size, Redis3,
+            Load, Systems, Other, StreamCounts, Gzip, Binary, Rounds, Turns, Size, WarmUp, Redis3,
         };
         command.SetAction(CompareAsync);
         return [command, CreateSilosCommand()];
@@ -70,7 +78,7 @@ internal static class AlternateCommand
         var home = new Argument<string>("directory");
         var command = new Command("alternate-silos", "Run the silos of the alternate command")
         {
-            system, connection, home, Load, Gzip, Binary,
+            system, connection, home, Load, Gzip, Binary, WarmUp,
         };
         command.SetAction(async (parsed, cancellationToken) =>
         {
@@ -96,23 +104,44 @@ internal static class AlternateCommand
         {
             var streams = new StreamWorkload(system, connection, home, cancellationToken);
             await streams.StartAsync();
-            await streams.PublishAsync(WarmUpEvents, streams: 64);
+            await streams.PublishAsync(parsed.GetValue(WarmUp) ?? WarmUpEvents, streams: 64);
             return streams.PublishAsync;
         }
 
-        var isText = parsed.GetValue(Load) == Text;
         var silos = new ProviderSilos(system, connection, parsed.GetValue(Gzip) ? StateForm.Compressed : StateForm.Default)
         {
-            Configure = parsed.GetValue(Binary) ? UseBinarySerializer : null,
+            Configure = silo => Configure(silo, parsed),
         };
         await silos.StartAsync(cancellationToken);
         var workload = new ProviderWorkload(silos, cancellationToken);
-        await workload.RewriteAsync(WarmUpWrites, isText);
-        return (writes, _) => workload.RewriteAsync(writes, isText);
+        if (parsed.GetValue(Load) == Activations)
+        {
+            await workload.CallNextAsync(ProviderWorkload.Grains, grain => silos.Cart(grain).WriteAndDeactivateAsync());
+        }
+
+        Func<long, Task> call = parsed.GetValue(Load) switch
+        {
+            Text => grain => silos.Grain(grain).WriteAsync(),
+            Activations => grain => silos.Cart(grain).RequireLoadedAsync(),
+            Views => grain => silos.OwnedCart(grain).WriteAsync(),
+            _ => grain => silos.Cart(grain).WriteAsync(),
+        };
+        await workload.CallNextAsync(parsed.GetValue(WarmUp) ?? WarmUpWrites, call);
+        return (calls, _) => workload.CallNextAsync(calls, call);
     }
 
-    private static void UseBinarySerializer(ISiloBuilder silo) =>
-        silo.Services.AddSingleton<IGrainStorageSerializer, OrleansGrainStorageSerializer>();
+    private static void Configure(ISiloBuilder silo, ParseResult parsed)
+    {
+        if (parsed.GetValue(Binary))
+        {
+            silo.Services.AddSingleton<IGrainStorageSerializer, OrleansGrainStorageSerializer>();
+        }
+
+        if (parsed.GetValue(Load) == Views)
+        {
+            OwnedCartGrain.AddViewAndKey(silo);
+        }
+    }
 
     private static async Task CompareAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
@@ -152,6 +181,11 @@ internal static class AlternateCommand
 
     private static List<Row> ListRows(ParseResult parsed, int operations)
     {
+        if (parsed.GetValue(Load) == Activations)
+        {
+            return [new("Activations", operations, Streams: 0)];
+        }
+
         if (parsed.GetValue(Load) != Streams)
         {
             return [new("Writes", operations, Streams: 0)];
@@ -166,6 +200,11 @@ internal static class AlternateCommand
         var hasStreams = parsed.GetValue(Load) == Streams;
         var peer = hasStreams ? ProviderSystem.JetStream : ProviderSystem.Redis3;
         var systems = parsed.GetValue(Systems) is [_, ..] chosen ? chosen : [peer, ProviderSystem.Embedded];
+        if (parsed.GetValue(Load) == Views && systems is not [ProviderSystem.Embedded])
+        {
+            throw new UsageException("only Doozer has views; add --systems embedded");
+        }
+
         ProviderSystem[] unfit = hasStreams ? [ProviderSystem.Redis, ProviderSystem.Redis3] : [ProviderSystem.JetStream];
         if (systems.Intersect(unfit).Any())
         {
@@ -233,10 +272,15 @@ internal static class AlternateCommand
             _servers = new(doozerd: null, sqlFolder: null, parsed.GetValue(Redis3), cancellationToken);
             var connection = await _servers.StartAsync(system);
             var silos = new LoadProgram(program) { Variables = ProvidersCommand.ApplicationVariables };
-            _silos = await silos.With("alternate-silos", system, connection, _servers.Home)
+            silos = silos.With("alternate-silos", system, connection, _servers.Home)
                 .With(Load.Name, parsed.GetRequiredValue(Load), $"{Gzip.Name}={parsed.GetValue(Gzip)}")
-                .With($"{Binary.Name}={IsBinary}")
-                .StartAsync(cancellationToken);
+                .With($"{Binary.Name}={IsBinary}");
+            if (parsed.GetValue(WarmUp) is { } operations)
+            {
+                silos = silos.With(WarmUp.Name, LoadOptions.AtLeast(1, WarmUp.Name, operations));
+            }
+
+            _silos = await silos.StartAsync(cancellationToken);
         }
 
         /// <summary>Runs one turn, and returns its seconds.</summary>

@@ -23,5 +23,19 @@ internal sealed class Cart
     ];
 }
 
+/// <summary>A cart with its owner's unique address.</summary>
+[GenerateSerializer]
+internal sealed class OwnedCart
+{
+    [Id(0)]
+    public int Writes { get; set; }
+
+    [Id(1)]
+    public List<Line>? Lines { get; set; }
+
+    [Id(2)]
+    public string? Email { get; set; }
+}
+
 [GenerateSerializer]
 internal sealed record Line(Guid ProductId, string Name, int Quantity, decimal Price, DateTime AddedAt);

@@ -33,6 +33,9 @@ internal sealed class ProviderSilos(ProviderSystem system, string connection, St
     public ICartGrain Cart(long number) =>
         _silos[number % Count].Services.GetRequiredService<IGrainFactory>().GetGrain<ICartGrain>(number);
 
+    public IOwnedCartGrain OwnedCart(long number) =>
+        _silos[number % Count].Services.GetRequiredService<IGrainFactory>().GetGrain<IOwnedCartGrain>(number);
+
     /// <summary>Returns the mean size of the states in an embedded store, as its size limit counts them.</summary>
     public async Task<double?> MeasureStateBytesAsync(CancellationToken cancellationToken)
     {

@@ -7,14 +7,14 @@ namespace Orleans.Doozer.Benchmarks.Providers;
 internal sealed class ProviderWorkload(ProviderSilos silos, CancellationToken cancellationToken)
 {
     public const string MeanMemory = "Sustained, mean RSS of the three silos (MiB)";
+    public const int Grains = 20_000;
 
     private const double MiB = 1 << 20;
     private const int Callers = 64;
     private const int ReloadedGrains = 3_000;
-    private const int Grains = 20_000;
     private static readonly TimeSpan ReadingInterval = TimeSpan.FromSeconds(1);
 
-    private long _rewrites;
+    private long _calls;
 
     public Dictionary<string, double> Results { get; } = [];
 
@@ -41,14 +41,10 @@ internal sealed class ProviderWorkload(ProviderSilos silos, CancellationToken ca
         }
     }
 
-    /// <summary>Writes the next grains' carts or texts, and returns the time that this took.</summary>
-    public async Task<TimeSpan> RewriteAsync(int writes, bool isText)
+    /// <summary>Calls the next grains, and returns the time that this took.</summary>
+    public async Task<TimeSpan> CallNextAsync(int calls, Func<long, Task> call)
     {
-        var run = await CallEachAsync(writes, _ =>
-        {
-            var grain = Interlocked.Increment(ref _rewrites) % Grains;
-            return isText ? silos.Grain(grain).WriteAsync() : silos.Cart(grain).WriteAsync();
-        });
+        var run = await CallEachAsync(calls, _ => call(Interlocked.Increment(ref _calls) % Grains));
         return run.Elapsed;
     }
 
