@@ -8,6 +8,9 @@ internal interface IAccountGrain : IGrainWithStringKey
     Task<bool> TrySaveAsync(Account account);
 
     Task<Account> GetAsync();
+
+    /// <summary>Clears the state, and purges the grain.</summary>
+    Task EraseAsync();
 }
 
 /// <summary>A recorded file omits the members that are 0, false or null, which must not become these parameters' defaults.</summary>
@@ -52,4 +55,10 @@ internal sealed class AccountGrain : Grain<Account>, IAccountGrain
     }
 
     public Task<Account> GetAsync() => Task.FromResult(State);
+
+    public async Task EraseAsync()
+    {
+        await ClearStateAsync();
+        await this.PurgeGrainAsync();
+    }
 }

@@ -108,7 +108,9 @@ internal static partial class Catalog
         {
             Hosts = Hosts.Embedded,
             Start = Hold.None,
-            Workloads = [events],
+
+            // The other loads need the silos that the first one starts.
+            Workloads = [events, new Purges(), new WaitingEvents()],
 
             // Both versions first deliver each other's events. The new version then inherits a backlog that both have written.
             // The retry takes the batches that have failed before, during and after the upgrade.

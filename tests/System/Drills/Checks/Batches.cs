@@ -5,6 +5,8 @@ internal static class Batches
 {
     public static Task<int> CountFailedAsync(DrillRun run) => CountAsync(run, "failed/*/*");
 
+    public static Task<int> CountDelayedAsync(DrillRun run) => CountAsync(run, "delayed/*/*");
+
     public static Task<int> CountMarksAsync(DrillRun run) => CountAsync(run, "applied/*/*/*");
 
     /// <summary>Waits until no batch is queued.</summary>
