@@ -10,6 +10,8 @@ internal enum Calls
     TwoCalls,
     OneCommit,
     StateOnly,
+    UnnamedTimeout,
+    NamedTimeout,
 }
 
 internal interface ICommitGrain : IGrainWithIntegerKey
@@ -22,18 +24,19 @@ internal interface ICommitGrain : IGrainWithIntegerKey
 internal sealed class CommitGrain([PersistentState("state")] IPersistentState<Payload> state) : Grain, ICommitGrain
 {
     private static readonly string Text = Random.Shared.GetHexString(200);
+    private static readonly TimeSpan Delay = TimeSpan.FromHours(1);
 
     private IAsyncStream<string> Stream =>
         field ??= this.GetStreamProvider(SubscriberGrain.Provider).GetStream<string>("commits", this.GetPrimaryKeyLong());
 
     public async Task PlaceAsync(Calls calls)
     {
-        if (calls == Calls.OneCommit)
+        if (calls is not (Calls.TwoCalls or Calls.StateOnly))
         {
             await state.WriteStateAsync(commit =>
             {
                 Change();
-                commit.Publish(Stream, Text);
+                AddEvent(commit, calls);
             });
             return;
         }
@@ -43,6 +46,22 @@ internal sealed class CommitGrain([PersistentState("state")] IPersistentState<Pa
         if (calls == Calls.TwoCalls)
         {
             await Stream.OnNextAsync(Text);
+        }
+    }
+
+    private void AddEvent(StateCommit commit, Calls calls)
+    {
+        switch (calls)
+        {
+            case Calls.UnnamedTimeout:
+                commit.Publish(Stream, Text, Delay);
+                break;
+            case Calls.NamedTimeout:
+                commit.Schedule("expiry", Stream, Text, Delay);
+                break;
+            default:
+                commit.Publish(Stream, Text);
+                break;
         }
     }
 

@@ -5,7 +5,7 @@ using Orleans.Doozer.Benchmarks.Providers;
 
 namespace Orleans.Doozer.Benchmarks.Streams;
 
-/// <summary>Compares one commit with two calls in the same three silos, in alternating rounds.</summary>
+/// <summary>Compares the ways to save and publish in the same three silos, in alternating rounds.</summary>
 internal sealed class CommitWorkload(string directory, TimeSpan duration, CancellationToken cancellationToken)
 {
     private const int Callers = 64;
@@ -18,11 +18,11 @@ internal sealed class CommitWorkload(string directory, TimeSpan duration, Cancel
         Configure = silo => silo.AddDoozerStreams(SubscriberGrain.Provider).AddDoozerGrainStorage("PubSubStore"),
     };
 
-    public async Task<Samples> RunAsync(int rounds)
+    public async Task<Samples> RunAsync(Calls[] variants, int rounds)
     {
         await _silos.StartAsync(cancellationToken);
         var samples = new Samples();
-        var order = Enum.GetValues<Calls>();
+        var order = variants.Distinct().ToArray();
         for (var round = -WarmUpRounds; round < rounds; round++)
         {
             foreach (var calls in order)
@@ -51,7 +51,25 @@ internal sealed class CommitWorkload(string directory, TimeSpan duration, Cancel
             async () => !await doozer.WalkAsync("/orleans-stream/*/*/*/*").AnyAsync(cancellationToken), "the queues are empty");
         var clock = Stopwatch.StartNew();
         var latencies = await Task.WhenAll(Enumerable.Range(0, callers).Select(caller => CallAsync(calls, caller, clock)));
+        if (calls == Calls.UnnamedTimeout)
+        {
+            await DeleteUnnamedTimeoutsAsync(doozer);
+        }
+
         return [.. latencies.SelectMany(each => each).Order()];
+    }
+
+    // They would fill the store. The named timeouts have pointers, and stay for their next replacement.
+    private async Task DeleteUnnamedTimeoutsAsync(IDoozer doozer)
+    {
+        var pointers = await ListAsync("timeouts").ToListAsync(cancellationToken);
+        var named = pointers.Select(path => TimeoutPointer.TryParse(path)!.Batch);
+        var batches = await ListAsync("delayed").ToListAsync(cancellationToken);
+        await Task.WhenAll(batches.Except(named).Chunk(DoozerTransaction.MaxParts).Select(paths =>
+            paths.Aggregate(doozer.Transaction(), (deletion, path) => deletion.Delete(path)).CommitAsync(cancellationToken)));
+
+        IAsyncEnumerable<string> ListAsync(string kind) =>
+            doozer.WalkAsync($"/orleans-stream/*/*/{kind}/*/*", cancellationToken: cancellationToken).Select(file => file.Path);
     }
 
     private async Task<List<double>> CallAsync(Calls calls, int caller, Stopwatch clock)
