@@ -75,6 +75,35 @@ public sealed class StreamTests(Browser browser, SharedWritableNode node)
     }
 
     [SkippableFact]
+    public async Task Discard_OfANamedTimeout_ShowsItsNameAndGrainAsTextAndDeletesItsPointer()
+    {
+        const string Place = "0032000000000000-0";
+        await using var site = await node.VisitAsync(browser);
+        var address = await site.AddBatchAsync("named", 1, "sessions 1", $"delayed/{Place}");
+        var pointer = await AddTimeoutAsync(2, "<b>expiry</b>", "session/<i>ann");
+        await AddTimeoutAsync(4, "renewal", "session/bob");
+        var page = await site.OpenAsAsync(address);
+        await Expect(page.GetByTestId("batch-timeout")).ToHaveTextAsync(
+            ["", "Timeout <b>expiry</b> of the grain session/<i>ann", "Timeout renewal of the grain session/bob"]);
+        await page.SaveScreenshotAsync("streams-named");
+
+        await page.Batch("expiry").ExactButton("Discard").ClickAsync();
+        await page.GetByTestId("agree").ClickAsync();
+
+        await Expect(page.GetByTestId("batch-timeout")).ToHaveTextAsync(["", "Timeout renewal of the grain session/bob"]);
+        Assert.Equal("", await site.Client.GetAsync(pointer));
+        Assert.Empty(site.Faults);
+
+        async Task<string> AddTimeoutAsync(int id, string name, string grain)
+        {
+            await site.AddBatchAsync("named", id, "sessions 1", $"delayed/{Place}");
+            var path = $"/orleans-stream/named/events/timeouts/state.name{id}.{Place}/{id + 1:D16}";
+            await site.Client.SetAsync(path, $$"""{"name":"{{name}}","grain":"{{grain}}"}""");
+            return path;
+        }
+    }
+
+    [SkippableFact]
     public async Task DiscardAllFailed_ABatchFailsDuringTheConfirmation_KeepsItAndTheQueuedOnes()
     {
         await using var site = await node.VisitAsync(browser);

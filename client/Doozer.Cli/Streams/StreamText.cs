@@ -11,7 +11,7 @@ namespace Doozer.Cli.Streams;
 /// <summary>Formats streams and batches for a terminal. All stored text is escaped.</summary>
 internal static class StreamText
 {
-    private const int MaxErrorColumn = 120;
+    private const int MaxColumnLength = 120;
 
     private static readonly JsonWriterOptions Readable =
         new() { Indented = true, NewLine = "\n", Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
@@ -45,14 +45,14 @@ internal static class StreamText
 
     internal static string Batches(IEnumerable<SelectedBatch> batches)
     {
-        TextTable table = new TextTable("BATCH", "STREAM", "STATE", "PUBLISHED", "DUE", "SIZE", "ERROR")
+        TextTable table = new TextTable("BATCH", "STREAM", "STATE", "PUBLISHED", "DUE", "SIZE", "NAME", "GRAIN", "ERROR")
             .Numeric("SIZE")
-            .Optional("DUE");
+            .Optional("DUE", "NAME", "GRAIN");
         foreach ((StreamReport stream, BatchReport batch) in batches)
         {
             table.Add(
                 batch.Id, stream.Stream, batch.State, JobProblems.FormatTime(batch.Published), TimeOf(batch.Due),
-                ByteSize.Format(batch.Bytes), Column(batch.Failure?.Reason));
+                ByteSize.Format(batch.Bytes), Column(batch.Name), Column(batch.Grain), Column(batch.Failure?.Reason));
         }
 
         return table.ToString();
@@ -62,8 +62,8 @@ internal static class StreamText
     {
         var text = new StringBuilder(Facts(
             ("Batch", batch.Id), ("State", batch.State), ("Stream", batch.Stream), ("Provider", ProviderOf(stream.Files)),
-            ("Published", JobProblems.FormatTime(batch.Published)), ("Due", TimeOf(batch.Due)), ("Trace ID", batch.TraceId),
-            ("File", batch.Path), ("Problem", batch.Problem)));
+            ("Published", JobProblems.FormatTime(batch.Published)), ("Due", TimeOf(batch.Due)), ("Name", batch.Name),
+            ("Grain", batch.Grain), ("Trace ID", batch.TraceId), ("File", batch.Path), ("Problem", batch.Problem)));
         foreach (Failure failure in batch.Failures)
         {
             text.Append('\n').Append(Facts(
@@ -115,7 +115,7 @@ internal static class StreamText
     private static string Indent(string? text) =>
         text is null ? "" : string.Concat(text.ReplaceLineEndings("\n").Split('\n').Select(line => $"  {Line(line)}\n"));
 
-    private static string Column(string? error) => Failure.Shorten(Line(error), MaxErrorColumn);
+    private static string Column(string? text) => Failure.Shorten(Line(text), MaxColumnLength);
 
     private static string Line(string? text) => TerminalText.Escape(Encoding.UTF8.GetBytes(text?.ReplaceLineEndings(" ") ?? ""));
 }

@@ -38,7 +38,8 @@ internal sealed class StreamsCommand : Verb
           doozer streams show 4711
           doozer streams retry 4711
 
-          show     prints a stream's batches, or a batch with its failures and its events
+          show     prints a stream's batches, or a batch with its failures and its events;
+                   a named timeout also has its name and its grain
           retry    delivers failed batches to the subscribers that have not handled them,
                    after the newer events that those have received meanwhile
           discard  deletes a batch, or a stream's failed batches and those that block it,

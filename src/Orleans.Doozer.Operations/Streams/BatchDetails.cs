@@ -64,6 +64,12 @@ internal sealed class BatchDetails
     /// <inheritdoc cref="BatchReport.Due"/>
     public DateTimeOffset? Due => _batch.Due;
 
+    /// <inheritdoc cref="BatchReport.Name"/>
+    public string? Name => _batch.Name;
+
+    /// <inheritdoc cref="BatchReport.Grain"/>
+    public string? Grain => _batch.Grain;
+
     public int Bytes => _batch.Bytes;
 
     /// <summary>Gets the ID of the publisher's trace, if its request context has a W3C <c>traceparent</c>.</summary>

@@ -31,6 +31,12 @@ internal sealed class BatchReport(StreamPath location, DoozerEntry file)
     /// <inheritdoc cref="StreamPath.Due"/>
     public DateTimeOffset? Due => location.Due;
 
+    /// <summary>Gets the name under which a state has scheduled the batch. It is null without a readable pointer.</summary>
+    public string? Name => Pointer?.Owner?.Name;
+
+    /// <summary>Gets the ID of the grain that has scheduled the batch under <see cref="Name"/>.</summary>
+    public string? Grain => Pointer?.Owner?.Grain;
+
     public int Bytes { get; } = file.Value.Length;
 
     /// <summary>Gets the newest record's first unanswered failure, or else its first. It is null without a readable record.</summary>
@@ -77,6 +83,9 @@ internal sealed class BatchReport(StreamPath location, DoozerEntry file)
 
     /// <summary>Gets the paths of the batch's records, from the oldest to the newest.</summary>
     internal IReadOnlyList<string> Records { get; set; } = [];
+
+    /// <summary>Gets or sets the pointer of a named timeout, or null for another batch.</summary>
+    internal PointerReport? Pointer { get; set; }
 
     internal static string IdOf(string name) => name.TrimStart('0') is [>= '1' and <= '9', ..] id ? id : name;
 }

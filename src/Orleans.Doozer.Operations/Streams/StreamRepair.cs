@@ -50,7 +50,7 @@ internal sealed class StreamRepair(
         var bytes = 0;
         foreach (var selected in batches)
         {
-            var ownParts = (isRetry ? 4 : 2) + Math.Min(selected.Batch.Records.Count, MaxRecords);
+            var ownParts = (isRetry ? 4 : 2) + ListCompanions(selected.Batch).Count();
             var ownBytes = isRetry ? selected.Batch.Bytes : 0;
             if (group.Count > 0 && (parts + ownParts > DoozerTransaction.MaxParts || bytes + ownBytes > MaxGroupBytes))
             {
@@ -71,6 +71,10 @@ internal sealed class StreamRepair(
         }
     }
 
+    /// <summary>Returns the files that are deleted together with a batch. A scheduled batch has no records.</summary>
+    private static IEnumerable<string> ListCompanions(BatchReport batch) =>
+        batch.Pointer is { } pointer ? [pointer.Path] : batch.Records.Take(MaxRecords);
+
     private DoozerTransaction CreateTransaction(List<SelectedBatch> group, DoozerEntry?[] files, bool isRetry)
     {
         List<DoozerCompare> conditions = [];
@@ -81,7 +85,7 @@ internal sealed class StreamRepair(
             var file = files[index]!;
             conditions.Add(new(file.Path, CompareKind.At, file.Revision));
             writes.Add(new(WriteKind.Delete, file.Path));
-            writes.AddRange(batch.Records.Take(MaxRecords).Select(static record => new DoozerWrite(WriteKind.Delete, record)));
+            writes.AddRange(ListCompanions(batch).Select(static path => new DoozerWrite(WriteKind.Delete, path)));
             if (!isRetry)
             {
                 continue;

@@ -8,7 +8,7 @@ internal delegate ReadOnlyMemory<byte>? StreamValueDecoder(DoozerEntry file);
 
 /// <summary>
 /// Accumulates the files below <see cref="OrleansFiles.Streams"/>, in any order, into one report for each stream. It retains no
-/// values, so its memory depends only on the number of files.
+/// events, so its memory depends only on the number of files.
 /// </summary>
 internal sealed class StreamSurvey(StreamValueDecoder decode, DateTimeOffset now)
 {
@@ -16,6 +16,7 @@ internal sealed class StreamSurvey(StreamValueDecoder decode, DateTimeOffset now
 
     private readonly Dictionary<string, ProviderBatches> _providers = [];
     private readonly Dictionary<string, BatchRecords> _records = [];
+    private readonly Dictionary<string, PointerReport> _pointers = [];
     private readonly HashSet<string> _listed = [];
 
     /// <summary>Reads a record, or returns null if it is damaged or cannot be decrypted.</summary>
@@ -40,7 +41,7 @@ internal sealed class StreamSurvey(StreamValueDecoder decode, DateTimeOffset now
         }
     }
 
-    /// <summary>Adds a file. One that describes no batch is ignored, and so is a record without its batch.</summary>
+    /// <summary>Adds a file. One that describes no batch is ignored, and so is a record or a pointer without its batch.</summary>
     public void Add(DoozerEntry file)
     {
         if (StreamPath.TryParse(file.Path) is not { } path)
@@ -48,6 +49,10 @@ internal sealed class StreamSurvey(StreamValueDecoder decode, DateTimeOffset now
             if (StreamFiles.FindListedBatch(file.Path) is { } listed)
             {
                 _listed.Add(listed);
+            }
+            else if (TimeoutPointer.TryParse(file.Path) is { } pointer)
+            {
+                _pointers[pointer.Batch] = PointerReport.Read(file, decode);
             }
 
             return;
@@ -151,6 +156,7 @@ internal sealed class StreamSurvey(StreamValueDecoder decode, DateTimeOffset now
     private void AttachRecords(BatchReport batch)
     {
         batch.HasHandledList = batch.IsFailed && _listed.Contains(batch.Location.Queued);
+        batch.Pointer = _pointers.GetValueOrDefault(batch.Path);
         if (_records.TryGetValue(batch.Path, out var records))
         {
             batch.Records = records.Paths;

@@ -78,6 +78,40 @@ public sealed class StreamsCommandTests : EncryptionTest
     }
 
     [Fact]
+    public async Task Show_SomeBatchesAreNamed_PrintsEachNameAndGrainAsText()
+    {
+        string unnamed = await DelayAsync("a", year: 2997);
+        Assert.DoesNotContain("GRAIN", (await RunAsync("streams", "show", "orders/a")).Output, StringComparison.Ordinal);
+        await ScheduleAsync(new("expiry", "session/ann"), year: 2998);
+        string hostile = await ScheduleAsync(new("\e[2Jrenewal", "cart/\e[2Jbob"), year: 2999);
+
+        string list = (await RunAsync("streams", "show", "orders/a")).Output;
+        string details = (await RunAsync("streams", "show", hostile)).Output;
+        JsonNode batches = (await JsonAsync("streams", "show", "orders/a"))["batches"]!;
+
+        Assert.Matches($@"\n{IdOf(unnamed)} .* - +- +-\n.* expiry +session/ann +-\n.*renewal +cart/.*bob +-\n$", list);
+        Assert.Matches(@"\nName: .*renewal\nGrain: +cart/.*bob\n", details);
+        Assert.DoesNotContain('\e', list + details);
+        Assert.Equal([null, "expiry", "\e[2Jrenewal"], batches.AsArray().Select(batch => (string?)batch!["name"]));
+        Assert.Equal("session/ann", (string?)batches[1]!["grain"]);
+        Assert.Equal("cart/\e[2Jbob", (string?)(await JsonAsync("streams", "show", hostile))["grain"]);
+    }
+
+    [Fact]
+    public async Task Discard_NamedBatchIsEncrypted_NeedsTheKeyOnlyForItsNameAndDeletesItsPointer()
+    {
+        string kept = await ScheduleAsync(new("renewal", "session/ann"), year: 2999);
+        string discarded = await ScheduleAsync(new("expiry", "session/ann"), year: 2999);
+        await WithKeysAsync("encrypt", $"{Files.Root}/**");
+
+        Assert.Contains("expiry", (await WithKeysAsync("streams", "show", discarded)).Output, StringComparison.Ordinal);
+        Assert.Null((await JsonAsync("streams", "show", discarded))["name"]);
+        await RunAsync("streams", "discard", discarded, "--force");
+
+        Assert.Equal([kept, kept], ListFiles().Select(file => TimeoutPointer.TryParse(file.Path)?.Batch ?? file.Path));
+    }
+
+    [Fact]
     [Trait(Tier.Name, Tier.Ci)]
     public async Task List_BacklogHasManyPages_CountsAllBatches()
     {
@@ -387,6 +421,14 @@ public sealed class StreamsCommandTests : EncryptionTest
 
     private Task<string> DelayAsync(string key, int year) => AppendAsync(
         DelayedBatches.DirectoryOf(Files.Root, queue: 0, new(year, 6, 1, 0, 0, 0, TimeSpan.Zero)), Batch(key, ["event"]));
+
+    private async Task<string> ScheduleAsync(TimeoutOwner owner, int year)
+    {
+        string batch = await DelayAsync("a", year);
+        string directory = TimeoutPointer.DirectoryOf(Files, DoozerPath.Parent(batch), "/grain/shop/Default/a/state", owner.Name);
+        await AppendAsync(directory, TimeoutPointer.Format(owner));
+        return batch;
+    }
 
     private async Task<string> BlockAsync(string queued, string reason, FailureCause cause = FailureCause.Error)
     {

@@ -80,6 +80,32 @@ public sealed class StreamRouteTests : TenantSiteTest
     }
 
     [Theory]
+    [InlineData("""{"name":"expiry","grain":"session/ann"}""", true)]
+    [InlineData("doozer:jwe:secret", false)]
+    [InlineData("[damaged", false)]
+    public async Task Batch_IsANamedTimeout_HasItsNameIfReadableAndIsDiscardedWithItsPointer(string value, bool isReadable)
+    {
+        var directory = DelayedBatches.DirectoryOf(Root, 3, DateTimeOffset.UtcNow.AddDays(1));
+        var batch = DoozerWrite.AppendedPath(directory, new(7));
+        var pointer = DoozerWrite.AppendedPath(TimeoutPointer.DirectoryOf(StreamFiles.At(Root), directory, "/a", "expiry"), new(8));
+        Store.Set(batch, Numbered(1));
+        Store.Set(pointer, value);
+        await SignInAsync(Token);
+
+        var listed = Single(await Site.GetJsonAsync(Orders), "batches");
+        var details = await Site.GetJsonAsync($"/api/batch?path={batch}");
+        foreach (var reply in new[] { listed, details })
+        {
+            Assert.Equal(isReadable, reply.TryGetProperty("name", out _));
+            Assert.True(!isReadable || Fields(reply, "name", "grain") == "expiry session/ann");
+        }
+
+        await PostAsync($"/api/batch?path={batch}&command=discard");
+
+        Assert.Null(Store.Current.GetEntry(pointer));
+    }
+
+    [Theory]
     [InlineData("1", "unknown")]
     [InlineData("room", "noRoom")]
     public async Task Batch_ItsRecordIsEncrypted_WaitsAndBlocksNothing(string record, string cause)

@@ -87,6 +87,10 @@ internal sealed record BatchInfo(
     public long? FailedAt { get; init; }
 
     public long? Due { get; init; }
+
+    public string? Name { get; init; }
+
+    public string? Grain { get; init; }
 }
 
 internal sealed record FailureInfo(string Cause, string Reason, string? Subscriber, int Attempts, bool Unanswered)
@@ -99,6 +103,10 @@ internal sealed record BatchReply(long At, string Id, string Path, string Stream
     public long? Published { get; init; }
 
     public long? Due { get; init; }
+
+    public string? Name { get; init; }
+
+    public string? Grain { get; init; }
 
     public string? TraceId { get; init; }
 

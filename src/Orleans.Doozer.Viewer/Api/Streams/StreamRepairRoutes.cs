@@ -99,7 +99,8 @@ internal sealed class StreamRepairRoutes(ViewerNode node, TimeProvider time)
         context.RequireWrite(StreamAccess.GlobOf(location.Files));
         var isRetry = IsRetry(command);
         var view = await serving.Store.ReadAsync(DoozerRead.Linearizable, context.RequestAborted);
-        var streams = new StreamScanner(view, time.GetUtcNow()).ScanBatch(location);
+        var scanner = new StreamScanner(view, time.GetUtcNow());
+        var streams = scanner.ScanBatch(location);
         if (streams.Count == 0)
         {
             throw StreamParameters.Missing(location);
@@ -113,6 +114,7 @@ internal sealed class StreamRepairRoutes(ViewerNode node, TimeProvider time)
             throw ViewerException.Conflict($"the batch is still {state}; retry it if it fails");
         }
 
+        await scanner.AttachPointersAsync(batches.Select(static each => each.Batch), context.RequestAborted);
         var repair = await ApplyAsync(context, serving, view, batches, isRetry);
         if (repair.Done.Count == 0)
         {

@@ -55,6 +55,8 @@ internal static class StreamReplies
     {
         FailedAt = batch.FailedAt?.ToUnixTimeMilliseconds(),
         Due = batch.Due?.ToUnixTimeMilliseconds(),
+        Name = Shorten(batch.Name),
+        Grain = Shorten(batch.Grain),
     };
 
     public static BatchReply Describe(long at, BatchDetails batch, string command) =>
@@ -62,6 +64,8 @@ internal static class StreamReplies
         {
             Published = batch.Publication?.ToUnixTimeMilliseconds(),
             Due = batch.Due?.ToUnixTimeMilliseconds(),
+            Name = Shorten(batch.Name),
+            Grain = Shorten(batch.Grain),
             TraceId = Shorten(batch.TraceId),
             Failures =
             [

@@ -80,7 +80,9 @@ internal sealed class StreamRoutes(ViewerNode node, ReadBarrier barrier, TimePro
         // A long list must not hide the batch that blocks the stream.
         var listed = matching
             .OrderByDescending(static batch => (batch.IsBlocking, batch.IsWaiting, batch.IsFailed, batch.IsOverdue))
-            .Take(count);
+            .Take(count)
+            .ToList();
+        await scanner.AttachPointersAsync(listed, context.RequestAborted);
         var isWritable = TokenAuthorization.CallerOf(context).MayWrite(files);
         var reply = new StreamReply(scanner.View.Revision.Value, scanner.Now.ToUnixTimeMilliseconds(), isWritable)
         {
@@ -101,9 +103,11 @@ internal sealed class StreamRoutes(ViewerNode node, ReadBarrier barrier, TimePro
         var location = StreamParameters.RequireBatch(serving, path);
         context.RequireRead(StreamAccess.GlobOf(location.Files));
         var view = await barrier.ReadLatestAsync(context, serving);
-        var streams = new StreamScanner(view, time.GetUtcNow()).ScanBatch(location);
+        var scanner = new StreamScanner(view, time.GetUtcNow());
+        var streams = scanner.ScanBatch(location);
         var selected = StreamSelector.All.FindBatches(streams).SingleOrDefault() ?? throw StreamParameters.Missing(location);
         var batch = selected.Batch;
+        await scanner.AttachPointersAsync([batch], context.RequestAborted);
         var record = batch.Records is [.., var newest] ? view.GetEntry(newest) : null;
         var details = new BatchDetails(selected, view.GetEntry(batch.Path)!, record, StreamScanner.ReadPlain);
         var command = $"doozer streams show {ShellWord.Of(batch.Path)}";

@@ -137,6 +137,34 @@ internal sealed class StreamScanner(StoreView view, DateTimeOffset now) : IStrea
         return survey.Finish();
     }
 
+    /// <summary>
+    /// Gives the named ones of a provider's batches their pointers. A batch does not name its pointer, so this searches at most
+    /// <see cref="MaxFiles"/> of them, and a request calls it only for the batches that it shows or deletes.
+    /// </summary>
+    public async Task AttachPointersAsync(IEnumerable<BatchReport> batches, CancellationToken cancellationToken)
+    {
+        var wanted = batches.Where(static batch => batch.IsScheduled).ToDictionary(static batch => batch.Path);
+        if (wanted.Values.FirstOrDefault() is not { } first)
+        {
+            return;
+        }
+
+        using var work = new SlowWorkLimiter();
+        var steps = view.WalkSteps(Glob.Parse(TimeoutPointer.GlobOf(first.Location.Files)));
+        foreach (var file in steps.Take(MaxFiles).TakeWhile(_ => wanted.Count > 0))
+        {
+            if (work.ShouldYield)
+            {
+                await work.YieldAsync(cancellationToken);
+            }
+
+            if (file is not null && TimeoutPointer.TryParse(file.Path) is { } pointer && wanted.Remove(pointer.Batch, out var batch))
+            {
+                batch.Pointer = PointerReport.Read(file, ReadPlain);
+            }
+        }
+    }
+
     public Task<int> CountAsync(string directory, CancellationToken cancellationToken)
     {
         var stat = view.Stat(directory);

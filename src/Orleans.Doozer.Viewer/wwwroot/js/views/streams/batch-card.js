@@ -4,7 +4,7 @@
 import { isAborted } from '../../api/http.js';
 import { fill, h, set, setText } from '../../lib/dom.js';
 import { about, bytes, moment } from '../../lib/format.js';
-import { visible } from '../../lib/visible.js';
+import { visible, visibleName } from '../../lib/visible.js';
 import { describeBatch } from './batch-details.js';
 import { redraw } from '../redraw.js';
 import { DISCARD_WARNING } from './repair.js';
@@ -28,12 +28,13 @@ export class BatchCard {
     name = h('button', { type: 'button', class: 'job-name', 'aria-expanded': 'false', on: { click: () => this.toggle() } });
     badge = h('span');
     facts = h('span', { class: 'quiet' });
+    timeout = h('p', { class: 'stream-text', 'data-testid': 'batch-timeout' });
     reason = h('p', { class: 'stream-text' });
     buttons = h('div', { class: 'stream-actions' });
     details = h('div', { class: 'batch-details', hidden: true });
     element = h('article', { class: 'card batch', 'data-testid': 'batch' },
         h('div', { class: 'batch-head' }, h('h2', {}, this.name), this.badge, this.facts, this.buttons),
-        this.reason, this.details);
+        this.timeout, this.reason, this.details);
 
     /**
      * @param {import('../../api/http.js').Http} http
@@ -51,10 +52,12 @@ export class BatchCard {
      */
     draw(batch, report) {
         this.#shown = { batch, report };
-        const { id, state, failure } = batch;
+        const { id, state, failure, name, grain } = batch;
         setText(this.name, `Batch ${id}`);
         setText(this.facts, describeFacts(batch, report.time));
         redraw(this.badge, [state], () => [createBadge(state)]);
+        redraw(this.timeout, [name, grain], () => describeTimeout(batch));
+        set(this.timeout, 'hidden', name === undefined);
         redraw(this.reason, [failure], () => [visible([failure?.subscriber, failure?.reason].filter(Boolean).join(': '))]);
         set(this.reason, 'hidden', failure === undefined || this.#isOpen);
         set(this.buttons, 'hidden', !report.writable);
@@ -111,6 +114,17 @@ export class BatchCard {
             parameters: { path: batch.path },
         };
     }
+}
+
+/**
+ * @param {Batch} batch
+ * @returns {import('../../lib/dom.js').Child[]}
+ */
+function describeTimeout({ name, grain = '' }) {
+    if (name === undefined) {
+        return [];
+    }
+    return ['Timeout ', h('strong', {}, visibleName(name)), ' of the grain ', h('code', {}, visibleName(grain))];
 }
 
 /**

@@ -41,6 +41,8 @@ import { PolledFeed } from '../polled-feed.js';
  * @property {number} [published] Absent for a failed batch without a readable record.
  * @property {number} [failedAt]
  * @property {number} [due] When a delayed batch enters its queue.
+ * @property {string} [name] The name of a timeout, unless it is encrypted.
+ * @property {string} [grain] The grain that has scheduled it under that name.
  * @property {number} bytes
  * @property {string} [record] The path of its newest record.
  * @property {Failure} [failure]
