@@ -13,7 +13,7 @@ internal static class EncodableFiles
         + "read a file through IDoozer get its ciphertext";
 
     private const string Settings = SettingSpellings.Root;
-    private const string DataProtectionKeys = "/keys";
+    private const string DataProtectionKeys = OrleansFiles.DataProtectionKeys;
 
     private static readonly string[] DoozersDirectories =
         [ControlPaths.Root, OrleansFiles.Reminders, .. Coordination.Directories];

@@ -5,7 +5,7 @@ namespace Doozer.Cli.Verbs;
 
 /// <summary>Selects the files that <c>doozer delall --older-than</c> deletes, and counts why the others are kept.</summary>
 /// <param name="cutoffMs">The Unix time in milliseconds before which a file must have been written last.</param>
-/// <param name="isForced">Whether Orleans' long-lived files are selected too.</param>
+/// <param name="isForced">Whether the providers' long-lived files are selected too.</param>
 internal sealed class AgeFilter(long cutoffMs, bool isForced)
 {
     private int _newer;
@@ -72,7 +72,7 @@ internal sealed class AgeFilter(long cutoffMs, bool isForced)
             (_newer, "newer"),
             (Rewritten, "written meanwhile"),
             (_undated, "without a time"),
-            (_longLived, "of reminders, membership or PubSubStore (--force deletes them)"),
+            (_longLived, "of reminders, membership, PubSubStore, streams or keys (--force deletes them)"),
             (_inUse, "of grains with a newer or undated state"),
             (_oversized, "of grains with too many states for one transaction (delete those without --older-than)"),
         ];

@@ -44,14 +44,15 @@ internal sealed class DelAllCommand : Verb
 
         --older-than removes abandoned data. The age is that of the last write, not of the
         last use: a file that is only read grows old too. It is measured against this
-        machine's clock. Reminders, Orleans membership and PubSubStore are kept. A file that
+        machine's clock. Long-lived files are kept: reminders, Orleans membership, PubSubStore,
+        /keys, a storage's records, and all files of streams except failed batches. A file that
         has no time or is written meanwhile is kept and counted, and the command continues.
         A grain is as old as its newest state in its service, even one outside the glob.
 
           --older-than AGE  delete only the files last written more than AGE ago, such as 30d
           --dry-run         print the paths and delete nothing
           --force           required for a glob that contains no name, such as '/**'; with
-                            --older-than, it also deletes reminders, membership and PubSubStore
+                            --older-than, it also deletes the long-lived files
 
         """;
 
@@ -141,7 +142,8 @@ internal sealed class DelAllCommand : Verb
         string problem = $"{context.Path} matches every application's files; to delete them all, add --force";
         if (context.Get(OlderThan) is not null)
         {
-            problem += ", which also deletes old reminders, membership and PubSubStore; to keep those, name a directory instead";
+            problem += ", which also deletes old reminders, membership, PubSubStore, stream events and keys; to keep those, name "
+                + "a directory instead";
         }
 
         if (!context.Get(DryRun))

@@ -31,10 +31,12 @@ internal sealed class LoadCommand : Verb
         A token's write permissions and a lowered MaxPathLength are not checked in advance.
         If a file has a different value or is ephemeral, nothing is written and the exit code is 1.
         Files that already have their value are skipped, so an interrupted load can be rerun.
+        A grain storage's records (%~storage) are written only if the store has none of its own.
         For appsettings.json, .env, Consul and etcd, use 'doozer import'.
 
           --overwrite  replace existing files
-          --force      skip the checks of encrypted files and of settings; see 'doozer help put'
+          --force      skip the checks of encrypted files, of settings and of renamed members;
+                       see 'doozer help put'
 
         {TreeFile.Help}
         """;
@@ -66,7 +68,8 @@ internal sealed class LoadCommand : Verb
 
         var mistakes = new Mistakes();
         var checks = new WriteChecks(session, context.Codec, mistakes);
-        List<TreeFile> missing = await FindAsync(session, checks, files, context.Get(Overwrite), cancellationToken);
+        var records = new KeptRecords(context.Codec, mistakes);
+        List<TreeFile> missing = await FindAsync(session, checks, records, files, context.Get(Overwrite), cancellationToken);
         await LoadChecks.RequireLengthAsync(session, missing, cancellationToken);
         await LoadChecks.RequireDirectoriesAsync(session, missing, cancellationToken);
         if (!context.Get(Mistakes.Force))
@@ -79,8 +82,14 @@ internal sealed class LoadCommand : Verb
         var writer = new BatchWriter(session, bytesMax, context.Console);
         await writer.WriteAsync(missing, context.Get(Overwrite), cancellationToken);
         int written = missing.Count;
-        string others = files.Count > written ? $"; {files.Count - written} had the same content already" : "";
+        int same = files.Count - written - records.Count;
+        string others = same > 0 ? $"; {same} had the same content already" : "";
         context.Output.Write(string.Create(CultureInfo.InvariantCulture, $"wrote {written} files{others}\n"));
+        if (records.Count > 0)
+        {
+            context.Console.WriteError($"kept {records.Count} of this store's own storage records, which differ from the input's");
+        }
+
         return ExitCode.Success;
     }
 
@@ -101,7 +110,8 @@ internal sealed class LoadCommand : Verb
 
     /// <summary>Returns the files that are missing from the store, or are different or ephemeral there.</summary>
     private static async Task<List<TreeFile>> FindAsync(
-        Session session, WriteChecks checks, List<TreeFile> files, bool overwrite, CancellationToken cancellationToken)
+        Session session, WriteChecks checks, KeptRecords records, List<TreeFile> files, bool overwrite,
+        CancellationToken cancellationToken)
     {
         var missing = new List<TreeFile>();
         var others = new List<DoozerEntry>();
@@ -113,13 +123,23 @@ internal sealed class LoadCommand : Verb
                 if (there is null)
                 {
                     missing.Add(file);
+                    continue;
                 }
-                else if (there.Lease != 0 || !DumpedState.AreSame(file.Path, there.Value.Span, file.Value.Span))
+
+                if (there.Lease == 0 && DumpedState.AreSame(file.Path, there.Value.Span, file.Value.Span))
                 {
-                    missing.Add(file);
-                    others.Add(there);
-                    checks.CheckReplacement(new(file.Path, file.Value), UnsafeByteOperations.UnsafeWrap(there.Value));
+                    continue;
                 }
+
+                if (OrleansFiles.IsStorageRecord(file.Path))
+                {
+                    records.Add(file, there);
+                    continue;
+                }
+
+                missing.Add(file);
+                others.Add(there);
+                checks.CheckReplacement(new(file.Path, file.Value), UnsafeByteOperations.UnsafeWrap(there.Value));
             }
         }
 

@@ -15,6 +15,9 @@ internal static class OrleansFiles
     /// <summary>The directory of queued and failed stream events. <see cref="StreamFiles"/> defines its layout.</summary>
     public const string Streams = "/orleans-stream";
 
+    /// <summary>The default directory of the key rings of ASP.NET Core Data Protection.</summary>
+    public const string DataProtectionKeys = "/keys";
+
     /// <summary>The number of hexadecimal digits of the grain's hash in a reminder's path.</summary>
     public const int HashDigits = 8;
 
@@ -141,12 +144,20 @@ internal static class OrleansFiles
         return DoozerPath.IsAtOrBelow(path, Streams) || DoozerPath.IsAtOrBelow(path, Reminders) || IsInMembershipTable(path);
     }
 
-    /// <summary>Determines whether Orleans keeps using a file without rewriting it, so that its age means nothing.</summary>
+    /// <summary>Determines whether a provider keeps using a file without rewriting it, so that its age means nothing.</summary>
     public static bool IsLongLived(string path)
     {
-        if (DoozerPath.IsAtOrBelow(path, Reminders) || DoozerPath.IsAtOrBelow(path, Membership))
+        if (DoozerPath.IsAtOrBelow(path, Reminders)
+            || DoozerPath.IsAtOrBelow(path, Membership)
+            || DoozerPath.IsAtOrBelow(path, DataProtectionKeys))
         {
             return true;
+        }
+
+        // The marks of a failed batch are older than the batch, and a retry needs them. The silos delete them after it.
+        if (DoozerPath.IsAtOrBelow(path, Streams))
+        {
+            return StreamPath.TryParse(path) is not { IsFailed: true };
         }
 
         // Orleans prefers a storage that is named after the stream provider, so the grain type counts too.

@@ -38,6 +38,12 @@ public sealed class DelAllByAgeTests : GatewayTest
     [InlineData("/reminder/shop/00000001-cart%2F1/tick")]
     [InlineData("/orleans/blue/version")]
     [InlineData("/grain/shop/PubSubStore/any%2F1/state")]
+    [InlineData("/keys/shop/key-1")]
+    [InlineData("/orleans-stream/shop/events/0/0000000000000007")]
+    [InlineData("/orleans-stream/shop/events/blocked/0/0000000000000007/room")]
+    [InlineData("/orleans-stream/shop/events/applied/0/0000000000000007/handled")]
+    [InlineData("/orleans-stream/shop/events/subscribers/cart/0a1b2c3d")]
+    [InlineData("/orleans-stream/shop/events/encrypted")]
     [InlineData("/grain/shop/orders/pubsubrendezvous%2F1/state")]
     public async Task DelAll_LongLivedFileOfOrleans_NeedsForce(string path)
     {

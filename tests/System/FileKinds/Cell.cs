@@ -27,7 +27,7 @@ internal sealed class Cell
     private readonly GrainId _grain;
     private readonly string _partner;
     private DoozerEntry? _beforeRoute;
-    private bool _isRefused;
+    private TimeProvider _time = TimeProvider.System;
 
     private Cell(TwoClusters clusters, FileKind kind)
     {
@@ -71,6 +71,8 @@ internal sealed class Cell
     /// <summary>Gets or sets the store that has the result, if the route copies the file.</summary>
     public StoreView? Copy { get; set; }
 
+    public bool IsRefused { get; private set; }
+
     public StringBuilder Messages { get; } = new();
 
     public StoreView Current => Clusters.Source.Node(0).Store.Current;
@@ -79,7 +81,7 @@ internal sealed class Cell
     {
         var cell = new Cell(clusters, kind);
         await cell.WriteAsync();
-        Assert.False(cell._isRefused, $"{cell.Messages}");
+        Assert.False(cell.IsRefused, $"{cell.Messages}");
         cell.Before = cell.Current.GetEntry(cell.Path)!;
         cell._beforeRoute = cell.Before;
         cell.Messages.Clear();
@@ -93,7 +95,7 @@ internal sealed class Cell
         var view = Copy ?? Current;
         var file = view.GetEntry(Path);
         var isUntouched = Current.GetEntry(Path)?.Revision == _beforeRoute?.Revision;
-        if (_isRefused)
+        if (IsRefused)
         {
             return isUntouched && Copy?.GetEntry(Path) is null ? 'R' : '!';
         }
@@ -125,6 +127,13 @@ internal sealed class Cell
 
     public Task<string> RunAsync(params string[] command) => PipeAsync("", command);
 
+    /// <summary>Runs <c>doozer delall --older-than</c> on a day when all files are old.</summary>
+    public Task<string> DeleteByAgeAsync(string glob)
+    {
+        _time = new NextYear();
+        return RunAsync("delall", glob, "--older-than", "30d");
+    }
+
     public Task<string> PipeAsync(string input, params string[] command) => PipeAsync(Clusters.Source, input, command);
 
     /// <summary>Runs the CLI in this process, and returns its standard output.</summary>
@@ -134,11 +143,12 @@ internal sealed class Cell
         using var error = new MemoryStream();
         var console = new global::Doozer.Cli.CliConsole(new MemoryStream(Encoding.UTF8.GetBytes(input)), output, error)
         {
+            Time = _time,
             Variable = name => name == "DOOZER_ENCRYPTION_KEY" ? Clusters.Keys : null,
         };
         var exitCode = await global::Doozer.Cli.Program.RunAsync(["-a", cluster.ConnectionString, .. command], console, default)
             .WaitAsync(TestTimes.Hang);
-        _isRefused |= exitCode is not (global::Doozer.Cli.ExitCode.Success or global::Doozer.Cli.ExitCode.NoFile);
+        IsRefused |= exitCode is not (global::Doozer.Cli.ExitCode.Success or global::Doozer.Cli.ExitCode.NoFile);
         Messages.Append(Encoding.UTF8.GetString(error.ToArray()));
         return Encoding.UTF8.GetString(output.ToArray());
     }
@@ -157,7 +167,7 @@ internal sealed class Cell
         using var response = await Clusters.Http.SendAsync(request);
         Messages.Append(await response.Content.ReadAsStringAsync());
         Assert.True(response.StatusCode < HttpStatusCode.InternalServerError, $"{Messages}");
-        _isRefused = !response.IsSuccessStatusCode;
+        IsRefused = !response.IsSuccessStatusCode;
     }
 
     public async Task AddAsync()
@@ -168,7 +178,7 @@ internal sealed class Cell
         }
         catch (DoozerException exception) when (exception.Code == DoozerErrorCode.BadCounter)
         {
-            _isRefused = true;
+            IsRefused = true;
         }
     }
 
@@ -181,7 +191,7 @@ internal sealed class Cell
         catch (FormatException exception)
         {
             Messages.Append(exception.Message);
-            _isRefused = true;
+            IsRefused = true;
         }
     }
 
@@ -258,5 +268,10 @@ internal sealed class Cell
             FileKind.Cleared => OrleansFiles.IsCleared(Path, file.Value.Span) && file.ExpiresAt is not null,
             _ => view.GetEntry(_partner) is { } partner && (partner.Text == Earlier) == (file.Text == Earlier),
         };
+    }
+
+    private sealed class NextYear : TimeProvider
+    {
+        public override DateTimeOffset GetUtcNow() => base.GetUtcNow().AddYears(1);
     }
 }

@@ -36,7 +36,9 @@ internal static class Copies
         cell.Copy = ReadStore(settings);
     }
 
-    public static async Task DumpBackupAsync(Cell cell)
+    public static Task DumpBackupAsync(Cell cell) => DumpBackupAsync(cell, cell.Glob);
+
+    public static async Task DumpBackupAsync(Cell cell, string glob)
     {
         using var scratch = new ScratchDirectory();
         using var output = new MemoryStream();
@@ -44,7 +46,7 @@ internal static class Copies
         try
         {
             await OfflineDump.PrintBackupAsync(
-                scratch.Below("backup"), cell.Glob, store: null, output, line => cell.Messages.AppendLine(line), default);
+                scratch.Below("backup"), glob, store: null, output, line => cell.Messages.AppendLine(line), default);
         }
         catch (SettingsException exception)
         {

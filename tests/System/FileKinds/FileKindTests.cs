@@ -49,6 +49,7 @@ public sealed class FileKindTests(TwoClusters clusters) : IClassFixture<TwoClust
         ["doozer rm"] = ("GGGGGKGG", cell => cell.RunAsync("rm", cell.Path)),
         ["doozer rm --recursive"] = ("GUNGGKUG", cell => cell.RunAsync("rm", "--recursive", cell.Directory)),
         ["doozer delall"] = ("GUNGGKUG", cell => cell.RunAsync("delall", cell.Glob)),
+        ["doozer delall --older-than"] = ("GUNGGKUG", cell => cell.DeleteByAgeAsync(cell.Glob)),
         ["doozer lease end"] = ("UGUUUUUU", cell => cell.RunAsync("lease", "end", $"{cell.Lease}")),
         ["doozer versions purge"] = ("UUUUUCUU", cell => cell.RunAsync("versions", "purge", cell.Directory, "--force")),
         ["doozer rollback"] = ("KRRRCKCR", cell => cell.RunAsync("rollback", cell.Directory, "--to", $"{cell.First}")),

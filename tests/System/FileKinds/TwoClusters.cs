@@ -12,6 +12,7 @@ public sealed class TwoClusters : IAsyncLifetime, IDisposable
 {
     internal const string Storage = "plain";
     internal const string VersionedStorage = "versioned";
+    internal const string EncryptedStorage = "encrypted";
     private const string Secret = "the secret of the HTTP API";
 
     private readonly ViewerNode _node = new();
@@ -24,6 +25,8 @@ public sealed class TwoClusters : IAsyncLifetime, IDisposable
     internal DoozerTestCluster Target { get; private set; } = null!;
 
     internal string Service => Source.GetService<IOptions<ClusterOptions>>(0).Value.ServiceId;
+
+    internal string TargetService => Target.GetService<IOptions<ClusterOptions>>(0).Value.ServiceId;
 
     internal HttpClient Http { get; } = new() { DefaultRequestHeaders = { Authorization = new("Bearer", Secret) } };
 
@@ -55,7 +58,12 @@ public sealed class TwoClusters : IAsyncLifetime, IDisposable
         options.ConfigureNode = (_, node) => node.RequestTimeout = TestTimes.Hang;
         options.ConfigureSilo = silo => silo
             .AddDoozerGrainStorage(Storage, Configure)
-            .AddDoozerGrainStorage(VersionedStorage, Configure);
+            .AddDoozerGrainStorage(VersionedStorage, Configure)
+            .AddDoozerGrainStorage(EncryptedStorage, storage =>
+            {
+                storage.Encrypt = true;
+                storage.EncryptionKeys = EncryptionKeys.Parse(Keys);
+            });
     });
 
     private void Configure(DoozerGrainStorageOptions storage)

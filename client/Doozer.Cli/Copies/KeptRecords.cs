@@ -1,0 +1,57 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Doozer.Cli.Checks;
+using Orleans.Doozer;
+
+namespace Doozer.Cli.Copies;
+
+/// <summary>
+/// Keeps a load from replacing the records of a grain storage. They describe the silos of their own store, and two stores differ
+/// in them even with the same application, because no value is encrypted to the same bytes twice.
+/// </summary>
+internal sealed partial class KeptRecords(ValueCodec codec, Mistakes mistakes)
+{
+    // Json.NET ignores the case of a name when it reads.
+    private static readonly StringComparer Names = StringComparer.OrdinalIgnoreCase;
+
+    internal int Count { get; private set; }
+
+    /// <summary>Counts a record that differs, and reports each member whose loaded values this store's silos would lose.</summary>
+    internal void Add(TreeFile loaded, DoozerEntry stored)
+    {
+        Count++;
+        var theirs = TryReadNames(loaded.Path, loaded.Value.Memory);
+        var ours = TryReadNames(stored.Path, stored.Value);
+        if (theirs is null || ours is null)
+        {
+            return;
+        }
+
+        HashSet<string> known = new(ours.Values.SelectMany(names => names ?? []), Names);
+        foreach ((string id, string[]? names) in theirs)
+        {
+            if (names is [.., { } name] && !known.Contains(name) && ours.GetValueOrDefault(id) is [.., { } current])
+            {
+                mistakes.Add(TerminalText.EscapeLine(
+                    $"the input stores the member with the ID {id} as '{name}', but {stored.Path} records it as '{current}', so "
+                    + "this store's silos would lose its values; deploy a build that has the input's name, and delete that file"));
+            }
+        }
+    }
+
+    private Dictionary<string, string[]>? TryReadNames(string path, ReadOnlyMemory<byte> value)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(codec.Decode(path, value).Span, NamesJson.Default.DictionaryStringStringArray);
+        }
+        catch (Exception exception) when (exception is JsonException or ValueCodecException)
+        {
+            // A load needs no key, and the record of the encryption has no names. The command reports the record as kept.
+            return null;
+        }
+    }
+
+    [JsonSerializable(typeof(Dictionary<string, string[]>))]
+    private sealed partial class NamesJson : JsonSerializerContext;
+}
