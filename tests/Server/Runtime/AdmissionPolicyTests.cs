@@ -12,12 +12,14 @@ public sealed class AdmissionPolicyTests
     private const string Root = "/orleans-stream/shop/events";
     private const string Batch = $"{Root}/0/0000000000000001";
     private const string Delayed = $"{Root}/delayed/0000000000000001-1/0000000000000001";
+    private const string Pointer = $"{Root}/timeouts/state.name.0000000000000001-1/0000000000000002";
 
     private static readonly string Author = AuthorName.OfToken("shop");
     private static readonly string[] Limits = ["size", "tokens' share", "memory", "disk", "quota"];
     private static readonly DoozerCompare IsQueued = new(Batch, CompareKind.Exists);
     private static readonly DoozerWrite Append = new(WriteKind.Append, $"{Root}/1", new byte[10]);
     private static readonly DoozerWrite Delay = Append with { Path = $"{Root}/delayed/0000000000000002-1" };
+    private static readonly DoozerWrite Point = Append with { Path = $"{Root}/timeouts/state.name.0000000000000002-1" };
     private static readonly DoozerWrite Mark = Set($"{Root}/applied/0/0000000000000001/state", 2);
     private static readonly DoozerWrite State = Set("/grain/shop/Default/cart/state", 10);
     private static readonly DoozerWrite Delete = new(WriteKind.Delete, Batch);
@@ -28,9 +30,11 @@ public sealed class AdmissionPolicyTests
         ["publication if the batch is gone"] = new([IsQueued], [], [Append]),
         ["publication beside a missing batch"] = new([new(Batch, CompareKind.At, Revision.Missing)], [Append], []),
         ["delayed publication"] = new([], [Delay, State], []),
+        ["pointer"] = new([], [Point, State], []),
         ["move with a record"] = new([IsQueued], [Delete, Move(0), Append with { Path = $"{Root}/failed/reasons/0/1" }], []),
         ["handler's publication"] = new([IsQueued], [State, Append], []),
         ["handler's delayed publication"] = new([IsQueued], [State, Append, Delay], []),
+        ["handler's named timeout"] = new([IsQueued], [State, Delay, Point], []),
         ["commit with a mark and events"] = new([new(Batch, CompareKind.At, new(1))], [Append, Mark, State], []),
         ["commit with a mark"] = new([IsQueued], [Mark, State], []),
         ["move"] = new([IsQueued], [Delete, Move(0)], []),
@@ -43,7 +47,7 @@ public sealed class AdmissionPolicyTests
         {
             foreach (var (index, write) in Writes.Keys.Index())
             {
-                rows.Add(limit, write, index < 8 ? 90 : 95, index < 5 ? 4 : 1);
+                rows.Add(limit, write, index < 10 ? 90 : 95, index < 6 ? 4 : 1);
             }
         }
 
@@ -76,20 +80,34 @@ public sealed class AdmissionPolicyTests
     [MemberData(nameof(EachLimit))]
     public void Write_DelayedBatchesHaveHalfOfTheBacklogsRoom_IsRefusedOnlyIfItIsDelayedAndAfterTheWarning(string limit)
     {
-        foreach (var data in (int[])[0, Limit / 2])
+        foreach (var (data, path) in new[] { (0, Delayed), (Limit / 2, Delayed), (0, Pointer), (Limit / 2, Pointer) })
         {
             var half = ((Limit * 9 / 10) - data) / 4 / 2;
-            var warned = FillWithDelayed(data, half - (Limit / 100));
-            var below = FillWithDelayed(data, half - 1000);
-            var above = FillWithDelayed(data, half + 1000);
+            var warned = FillWithDelayed(data, half - (Limit / 100), path);
+            var below = FillWithDelayed(data, half - 1000, path);
+            var above = FillWithDelayed(data, half + 1000, path);
 
             Assert.DoesNotContain(Writes, write => IsRefused(limit, below, write.Value));
             Assert.Equal(
-                ["delayed publication", "handler's delayed publication"],
+                ["delayed publication", "pointer", "handler's delayed publication", "handler's named timeout"],
                 Writes.Keys.Where(write => IsRefused(limit, above, Writes[write])));
             Assert.Contains("delayed events", FindRefusal(limit, above, Writes["delayed publication"]));
             Assert.True(limit == "quota" || UsageOf(limit, warned).Reported.NeedsWarning);
         }
+    }
+
+    [Theory]
+    [MemberData(nameof(EachLimit))]
+    public void Write_ScheduledBatchesHaveNoRoom_IsAdmittedIfItCancelsOrReplacesATimeout(string limit)
+    {
+        var store = FillWithDelayed(Limit / 2, Limit / 10);
+        Apply(store, "shop", Set(Pointer, 10), State);
+        DoozerWrite[] cancellation = [new(WriteKind.Delete, Delayed), new(WriteKind.Delete, Pointer), State];
+        DoozerCompare unchanged = new(State.Path, CompareKind.At, store.Current.Stat(State.Path).Revision);
+
+        Assert.True(IsRefused(limit, store, new([unchanged], [Delay, Point, State], [])));
+        Assert.False(IsRefused(limit, store, new([unchanged], cancellation, [])));
+        Assert.False(IsRefused(limit, store, new([unchanged], [Delay, Point, .. cancellation], [])));
     }
 
     [Theory]
@@ -233,10 +251,10 @@ public sealed class AdmissionPolicyTests
         return store;
     }
 
-    private static StateMachine FillWithDelayed(int dataBytes, int delayedBytes)
+    private static StateMachine FillWithDelayed(int dataBytes, int delayedBytes, string path = Delayed)
     {
         var store = Fill(dataBytes, backlogBytes: 0);
-        Apply(store, "shop", Set(Delayed, delayedBytes));
+        Apply(store, "shop", Set(path, delayedBytes));
         return store;
     }
 

@@ -10,6 +10,7 @@ internal sealed class ChainApplication(ChainWorld world, ChainGraph graph)
     public const int Queues = 2;
 
     private readonly Dictionary<string, Role> _roles = graph.Roles.SelectMany(roles => roles).ToDictionary(role => role.Name);
+    private readonly ChainTimeouts _timeouts = new(world);
     private int _events;
 
     /// <summary>Gets or sets the subscriber that throws, like one whose mail server is down.</summary>
@@ -34,13 +35,23 @@ internal sealed class ChainApplication(ChainWorld world, ChainGraph graph)
         try
         {
             var source = graph.Sources[world.Random.Next(graph.Sources.Length)];
-            await world.Client.CommitAsync(new([], [CreateCommitted(source)], []));
+            using var draft = new WriteDraft();
+            await AddCommittedAsync(draft, source with { IsNamed = world.Random.Next(2) == 0 });
+            await world.Client.CommitAsync(draft.ToTransaction());
             return true;
         }
         catch (DoozerException exception)
         {
             return exception.Code != DoozerErrorCode.LimitExceeded;
         }
+    }
+
+    /// <summary>Cancels a timeout, or clears a state with all of its timeouts.</summary>
+    public async Task CancelAsync()
+    {
+        using var draft = new WriteDraft();
+        await (world.Random.Next(4) == 0 ? _timeouts.ClearAsync(draft) : _timeouts.CancelAsync(draft));
+        await world.Client.CommitAsync(draft.ToTransaction());
     }
 
     public async Task<Answer> ReceiveAsync(GrainId grain, DoozerStreamBatch batch)
@@ -84,9 +95,16 @@ internal sealed class ChainApplication(ChainWorld world, ChainGraph graph)
             return;
         }
 
-        var state = new DoozerWrite(WriteKind.Set, role.StatePath, BitConverter.GetBytes(number));
-        var appends = role.Outputs.Select(CreateCommitted);
-        var result = await world.Client.CommitAsync(new(mark.Conditions, [.. appends, mark.Write, state], []));
+        using var draft = new WriteDraft();
+        Array.ForEach(mark.Conditions, draft.Require);
+        draft.AddStorageWrite(new(WriteKind.Set, role.StatePath, BitConverter.GetBytes(number)));
+        foreach (var output in role.Outputs)
+        {
+            await AddCommittedAsync(draft, output);
+        }
+
+        draft.AddStreamWrite(mark.Write);
+        var result = await world.Client.CommitAsync(draft.ToTransaction());
         if (!result.Succeeded)
         {
             throw new InvalidOperationException("The commit's condition is false.");
@@ -107,8 +125,20 @@ internal sealed class ChainApplication(ChainWorld world, ChainGraph graph)
         world.OnReceived(role, number);
     }
 
-    // Only a commit can delay its events.
-    private DoozerWrite CreateCommitted(Shape shape) => CreateAppend(shape, world.DrawDue());
+    // Only a commit can schedule its events.
+    private async Task AddCommittedAsync(WriteDraft draft, Shape shape)
+    {
+        var due = world.DrawDue();
+        var append = CreateAppend(shape, due);
+        if (shape.IsNamed && due is not null)
+        {
+            await _timeouts.ScheduleAsync(draft, append);
+        }
+        else
+        {
+            draft.AddStreamWrite(append);
+        }
+    }
 
     private DoozerWrite CreateAppend(Shape shape, DateTimeOffset? due)
     {

@@ -4,7 +4,8 @@ namespace Orleans.Doozer.Streaming.Tests;
 /// <param name="Stage">The stage whose subscribers get it.</param>
 /// <param name="Bytes">The size of each event.</param>
 /// <param name="Events">The number of its events.</param>
-internal sealed record Shape(int Stage, int Bytes, int Events = 1);
+/// <param name="IsNamed">Whether a handler's publication is a named timeout whenever it is scheduled.</param>
+internal sealed record Shape(int Stage, int Bytes, int Events = 1, bool IsNamed = false);
 
 /// <summary>A class of subscribers.</summary>
 /// <param name="Name">The name of the class.</param>
@@ -23,6 +24,7 @@ internal sealed class ChainGraph
     private const int MarkBytes = 100;
     private const int ListBytes = 200;
     private const int PathBytes = 46;
+    private const int PointerBytes = 160;
 
     private ChainGraph(Random random, bool hasPlainRelays)
     {
@@ -41,6 +43,11 @@ internal sealed class ChainGraph
             Shape[] outputs =
                 [.. Enumerable.Range(0, count).Select(_ => new Shape(random.Next(stage + 1, stages), random.Next(400, 1500)))];
             var isOnce = random.Next(4) > 0 || (count > 0 && !hasPlainRelays);
+            if (isOnce && count > 0 && random.Next(3) == 0)
+            {
+                outputs[0] = outputs[0] with { IsNamed = true };
+            }
+
             return new($"s{stage}r{number}", isOnce, random.Next(3) == 0, random.GetItems([0, 1, 6], 1)[0], outputs);
         }
     }
@@ -82,6 +89,7 @@ internal sealed class ChainGraph
         var roles = Roles[shape.Stage];
         var marks = ListBytes + overhead + (roles.Count(role => role.IsOnce) * (MarkBytes + overhead));
         var descendants = shape.Events * roles.SelectMany(role => role.Outputs).Sum(output => FootprintOf(output, overhead));
-        return CostOf(shape, overhead) + marks + descendants;
+        var pointer = shape.IsNamed ? PointerBytes + overhead : 0;
+        return CostOf(shape, overhead) + pointer + marks + descendants;
     }
 }

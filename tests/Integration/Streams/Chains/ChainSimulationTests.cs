@@ -31,6 +31,9 @@ public sealed class ChainSimulationTests(ITestOutputHelper output)
     [InlineData(ChainBug.MoveIsUnconditional, "applied twice")]
     [InlineData(ChainBug.MoverClockIsAhead, "is early")]
     [InlineData(ChainBug.MoveNeedsRoom, "delayed batch is refused")]
+    [InlineData(ChainBug.TimeoutIsUnconditional, "canceled timeout is delivered")]
+    [InlineData(ChainBug.CleanupTakesALivePointer, "canceled timeout is delivered")]
+    [InlineData(ChainBug.PointersAreNotCleaned, "pointers remain")]
     public void Simulation_WithAnInjectedBug_FindsIt(ChainBug bug, string finding) => Assert.Contains(
         Enumerable.Range(0, 200).Select(seed => Record.Exception(new ChainWorld(seed, bug).Run)),
         failure => failure?.Message.Contains(finding, StringComparison.Ordinal) == true);
@@ -45,7 +48,7 @@ public sealed class ChainSimulationTests(ITestOutputHelper output)
                 Assert.Fail($"seed {seed}: {failure}");
             }
 
-            return (world.Effects, world.Retries, world.Stalls, world.Moves);
+            return (world.Effects, world.Retries, world.Stalls, world.Moves, world.Cancellations);
         }).ToList();
 
         // The runs must have reached the situations that the checks are about.
@@ -53,8 +56,11 @@ public sealed class ChainSimulationTests(ITestOutputHelper output)
         var retries = runs.Sum(run => run.Retries);
         var stalls = runs.Sum(run => run.Stalls);
         var moves = runs.Sum(run => run.Moves);
-        var totals = $"{effects} effects, {retries} retried and {moves} delayed batches, {stalls} stalls beyond the stated growth";
+        var cancellations = runs.Sum(run => run.Cancellations);
+        var totals = $"{effects} effects, {retries} retried, {moves} scheduled and {cancellations} canceled batches, "
+            + $"{stalls} stalls beyond the stated growth";
         output.WriteLine(totals);
-        Assert.True(effects > 50 * count && retries > count && moves > count && stalls > count / 100, totals);
+        Assert.True(effects > 50 * count && retries > count && stalls > count / 100, totals);
+        Assert.True(moves > count && cancellations > count, totals);
     }
 }

@@ -28,6 +28,9 @@ internal sealed class ChainStore(ChainLimit limit, ChainBug bug)
 
     public long UsedBytes => limit == ChainLimit.Quota ? View.BytesOf(Author) : View.SizeBytes;
 
+    /// <summary>Gets what counts toward the room of scheduled batches.</summary>
+    public long DelayedBytes => limit == ChainLimit.Quota ? View.DelayedBytesOf(Author) : _machine.DelayedBytes;
+
     public bool HasWarning => limit == ChainLimit.Quota
         ? 100 * Ceiling.Project(UsedBytes, new(View.StreamBytesOf(Author), View.DelayedBytesOf(Author)))
             >= Ceiling.WarningPercent * LimitBytes

@@ -17,13 +17,17 @@ public enum ChainBug
     MoveIsUnconditional,
     MoverClockIsAhead,
     MoveNeedsRoom,
+    TimeoutIsUnconditional,
+    CleanupTakesALivePointer,
+    PointersAreNotCleaned,
 }
 
 /// <summary>
 /// One seeded run in which publishers fill a store, and a graph of subscribers drains it through crashes, failures, retries,
 /// restores and encryption. It checks that each event is applied once, that a retry skips the subscribers that had finished, that
 /// every refusal follows a warning and fails no batch, and that only growth beyond the stated one needs an operator. Two
-/// silos compete to move the delayed batches, which must be neither early nor refused.
+/// silos compete to move the delayed batches, which must be neither early nor refused. Some are named timeouts: one that is
+/// replaced, canceled or cleared before its due time must not be delivered, and no pointer may remain.
 /// </summary>
 internal sealed class ChainWorld
 {
@@ -54,7 +58,8 @@ internal sealed class ChainWorld
     private readonly double _publications;
     private readonly double _delays;
     private readonly Task[] _moving = [Task.CompletedTask, Task.CompletedTask];
-    private Ledger _ledger = new([], [], []);
+    private readonly PointerCleanup _pointers;
+    private Ledger _ledger = new([], [], [], [], []);
     private (StoreView View, Ledger Ledger)? _backup;
     private Task _publishing = Task.CompletedTask;
     private Task _cleaning = Task.CompletedTask;
@@ -74,6 +79,7 @@ internal sealed class ChainWorld
         Store = new((ChainLimit)Random.Next(3), bug);
         Client = SteppedClient.Create(this);
         Application = new(this, _graph);
+        _pointers = new(Client, Batches.Files);
         LostRequests = Draw(0.02);
         FailedHandlers = Draw(0.3);
         _outages = Draw(0.015);
@@ -113,6 +119,9 @@ internal sealed class ChainWorld
     public int Stalls { get; private set; }
 
     public int Moves { get; private set; }
+
+    /// <summary>Gets the number of timeouts that were replaced, canceled or cleared before they were due.</summary>
+    public int Cancellations { get; private set; }
 
     private DateTimeOffset Time => DateTimeOffset.UnixEpoch + Now;
 
@@ -177,9 +186,20 @@ internal sealed class ChainWorld
     public TransactionResult Apply(DoozerTransaction transaction)
     {
         var result = Store.Apply(transaction);
-        foreach (var write in result.Succeeded ? transaction.Then : [])
+        if (!result.Succeeded)
         {
-            Record(write);
+            return result;
+        }
+
+        var owner = transaction.Then.FirstOrDefault(write => ChainTimeouts.States.Contains(write.Path));
+        foreach (var write in transaction.Then)
+        {
+            Record(write, mayCancel: owner is not null);
+        }
+
+        if (owner is not null)
+        {
+            RecordTimeouts(owner.Path, owner.Value.Span[0], transaction.Then);
         }
 
         return result;
@@ -194,6 +214,7 @@ internal sealed class ChainWorld
 
     public void OnReceived(Role role, int number)
     {
+        Assert.False(_ledger.Canceled.Contains(number), "a canceled timeout is delivered");
         if (!_ledger.Effects.Contains((role.Name, number)))
         {
             _progressAt = Now;
@@ -215,14 +236,14 @@ internal sealed class ChainWorld
 
     private double Draw(double probability) => Random.Next(2) == 0 && _hasFaults ? probability : 0;
 
-    private void Record(DoozerWrite write)
+    private void Record(DoozerWrite write, bool mayCancel)
     {
         if (write.Kind == WriteKind.Delete && StreamPath.IsQueued(write.Path))
         {
             _progressAt = Now;
         }
 
-        if (write.Kind == WriteKind.Delete && StreamPath.TryParse(write.Path)?.Due is { } due)
+        if (write.Kind == WriteKind.Delete && !mayCancel && StreamPath.TryParse(write.Path)?.Due is { } due)
         {
             Assert.True(due <= Time, "a delayed batch is early");
             _progressAt = Now;
@@ -246,11 +267,45 @@ internal sealed class ChainWorld
         }
     }
 
+    private void RecordTimeouts(string state, byte name, DoozerWrite[] writes)
+    {
+        var ended = _ledger.Timeouts.FindAll(each => each.State == state && (name == ChainTimeouts.AllNames || each.Name == name));
+        foreach (var timeout in ended)
+        {
+            // A timeout that is already due may be delivered or not.
+            _ledger = _ledger with
+            {
+                Timeouts = _ledger.Timeouts.Remove(timeout),
+                Published = _ledger.Published.Except(timeout.Events),
+            };
+            if (Time < timeout.Due)
+            {
+                _ledger = _ledger with { Canceled = _ledger.Canceled.Union(timeout.Events.Select(item => item.Number)) };
+                Cancellations++;
+            }
+        }
+
+        var pointer = Array.FindIndex(writes, write => write.Kind == WriteKind.Append && TimeoutPointer.Contains($"{write.Path}/1"));
+        if (pointer < 0)
+        {
+            return;
+        }
+
+        var append = writes[pointer - 1];
+        var path = DoozerWrite.AppendedPath(append.Path, default);
+        Assert.True(Batches.Decoder.TryRead(new(path, append.Value, new(1)), out var batch, out _));
+        var stage = ChainApplication.StageOf(batch.StreamId);
+        var events = ChainApplication.NumbersOf(batch).Select(number => (stage, number));
+        var due = StreamPath.TryParse(path)!.Value.Due!.Value;
+        _ledger = _ledger with { Timeouts = _ledger.Timeouts.Add(new(state, name, due, [.. events])) };
+    }
+
     private void Fill()
     {
         var percent = Random.GetItems([0, 40, 60, 70], 1)[0];
         var states = Application.Roles.Select(role => new DoozerWrite(WriteKind.Set, role.StatePath, new byte[sizeof(int)]));
-        Store.Apply(new([], [new(WriteKind.Set, "/data", new byte[Store.LimitBytes * percent / 100]), .. states], []));
+        var owners = ChainTimeouts.States.Select(state => new DoozerWrite(WriteKind.Set, state, new byte[1]));
+        Store.Apply(new([], [new(WriteKind.Set, "/data", new byte[Store.LimitBytes * percent / 100]), .. states, .. owners], []));
         Start(PublishAllAsync);
         Start(PublishAllAsync);
         RunSteps(int.MaxValue);
@@ -340,6 +395,11 @@ internal sealed class ChainWorld
             _publishing = Start(PublishAllAsync);
         }
 
+        if (Happens(_delays / 4))
+        {
+            Start(() => IgnoreLossAsync(Application.CancelAsync));
+        }
+
         var silo = Random.Next(2 * _moving.Length);
         if (silo < _moving.Length && _moving[silo].IsCompleted)
         {
@@ -381,7 +441,18 @@ internal sealed class ChainWorld
         }
 
         await new MarkCleanup(Client, Batches.Files).RunAsync(default);
+        if (Bug == ChainBug.CleanupTakesALivePointer && ListPointers() is [var pointer, ..])
+        {
+            await Client.CommitAsync(new([], [new(WriteKind.Delete, pointer.Path)], []));
+        }
+
+        if (Bug != ChainBug.PointersAreNotCleaned)
+        {
+            await _pointers.RunAsync(default);
+        }
     }
+
+    private List<DoozerEntry> ListPointers() => [.. Store.View.Walk(Glob.Parse(TimeoutPointer.GlobOf(Batches.Files)))];
 
     private async Task RetryAsync()
     {
@@ -463,6 +534,8 @@ internal sealed class ChainWorld
         Start(CleanAsync);
         RunSteps(int.MaxValue);
         Assert.False(Store.View.Stat(Batches.Files.Marks).IsDirectory, "marks remain");
+        Assert.True(ListPointers() is [], "pointers remain");
+        Assert.Equal(0, Store.DelayedBytes);
     }
 
     private bool HasWork() => !_publishing.IsCompleted
@@ -487,5 +560,10 @@ internal sealed class ChainWorld
     private sealed record Ledger(
         ImmutableHashSet<(int Stage, int Number)> Published,
         ImmutableHashSet<(string Role, int Number)> Effects,
-        ImmutableDictionary<(string Batch, GrainId Grain), Revision> Finished);
+        ImmutableDictionary<(string Batch, GrainId Grain), Revision> Finished,
+        ImmutableList<NamedTimeout> Timeouts,
+        ImmutableHashSet<int> Canceled);
+
+    /// <summary>The newest timeout of a state with one name.</summary>
+    private sealed record NamedTimeout(string State, byte Name, DateTimeOffset Due, (int Stage, int Number)[] Events);
 }

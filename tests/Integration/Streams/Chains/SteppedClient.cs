@@ -20,6 +20,7 @@ public class SteppedClient : DispatchProxy
     protected override object Invoke(MethodInfo? targetMethod, object?[]? args) => (targetMethod!.Name, args) switch
     {
         (nameof(IDoozer.CommitAsync), [DoozerTransaction transaction, ..]) => CommitAsync(transaction),
+        ($"get_{nameof(IDoozer.Store)}", _) => DoozerOptions.DefaultStore,
         (nameof(IDoozer.GetAsync), [string path, ..]) => ReadAsync(() => _world.Store.View.GetEntry(path)),
         (nameof(IDoozer.StatAsync), [string path, ..]) => ReadAsync(() => _world.Store.View.Stat(path)),
         (nameof(IDoozer.ListAsync), [string path, ..]) => ReadAsync(() => _world.Store.View.List(path, null, int.MaxValue).Names),
