@@ -7,7 +7,7 @@ public sealed partial class DoozerTestStore
 {
     /// <summary>
     /// Waits until the subscribers have handled all events of the store's streams, including those that they publish in turn.
-    /// A delayed event counts once it is due, which <see cref="AdvanceTimeAsync"/> can hasten.
+    /// A scheduled event counts once it is due, which <see cref="AdvanceTimeAsync"/> can hasten.
     /// </summary>
     /// <param name="keys">The keys of encrypted events, without which an error lacks the reason. Null uses the process's.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
@@ -53,7 +53,7 @@ public sealed partial class DoozerTestStore
         var state = $"the stream {stream.Stream} has {stream.Backlog} queued and {stream.Failed} failed batches";
         if (stream.Backlog + stream.Failed == 0)
         {
-            return $"the stream {stream.Stream} has a delayed batch that is due; {FailureHints.OverdueRemedy}";
+            return $"the stream {stream.Stream} has a scheduled batch that is due; {FailureHints.OverdueRemedy}";
         }
 
         if (stream.LastFailure is not { } failure)
@@ -104,7 +104,7 @@ public sealed partial class DoozerTestStore
         await Client.GetAsync(path, default, cancellationToken) is { } file
         && (await Client.If(path).IsAt(file.Revision).Set(path, file.Value).CommitAsync(cancellationToken)).Succeeded;
 
-    /// <summary>Returns the first delayed batch of each provider.</summary>
+    /// <summary>Returns the first scheduled batch of each provider.</summary>
     private async Task<List<StreamPath>> FindNextDelayedAsync(DoozerRead read, CancellationToken cancellationToken)
     {
         var glob = $"{OrleansFiles.Streams}/*/*/{DelayedBatches.DirectoryName}/*/*";

@@ -9,7 +9,7 @@ public sealed partial class DoozerTestStore
     public TimeProvider Clock => Replicas.Clock;
 
     /// <summary>
-    /// Advances the store's wall clock, so that jobs, their retries and delayed events become due, and expiring files are
+    /// Advances the store's wall clock, so that jobs, their retries and scheduled events become due, and expiring files are
     /// deleted. Elections, leases, timeouts and Orleans' reminders are unaffected. Call <see cref="WaitForJobAsync"/> first,
     /// because a job ignores times before its registration.
     /// </summary>
@@ -53,7 +53,7 @@ public sealed partial class DoozerTestStore
         return state.Turn is null && (start is null || start > now);
     }
 
-    /// <summary>Rewrites each job's state and each provider's next delayed batch. Applications watch those files.</summary>
+    /// <summary>Rewrites each job's state and each provider's next scheduled batch. Applications watch those files.</summary>
     /// <remarks>It then waits until the leader has deleted the files that have expired.</remarks>
     internal async Task AnnounceTimeAsync(CancellationToken cancellationToken)
     {

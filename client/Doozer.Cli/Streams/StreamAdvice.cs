@@ -86,7 +86,7 @@ internal static class StreamAdvice
     {
         if (batch.IsScheduled)
         {
-            return $"batch {batch.Id} is a delayed one that has not failed; its events will never be delivered";
+            return $"batch {batch.Id} is scheduled, and has not failed; its events will never be delivered";
         }
 
         if (!batch.IsFailed && !batch.IsBlocking)

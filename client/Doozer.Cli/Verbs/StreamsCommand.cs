@@ -60,7 +60,7 @@ internal sealed class StreamsCommand : Verb
                 overdue    a scheduled batch has been due for more than a minute
                 delayed    the first queued batch is older than a minute
                 queued     events are waiting for their delivery
-                scheduled  events were published with a delay, and enter the queue when due
+                scheduled  events are scheduled for later, and enter the queue when due
 
         Without their key in DOOZER_ENCRYPTION_KEY_FILE, encrypted batches are listed as the
         stream '(encrypted)', and can still be retried and discarded.

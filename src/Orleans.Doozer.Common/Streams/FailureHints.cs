@@ -8,9 +8,9 @@ internal static class FailureHints
         "its events wait, and do not fail; add room to the store or the token's quota, delete other data, or discard queued "
         + "batches by their IDs";
 
-    /// <summary>The remedy for delayed batches that are overdue.</summary>
+    /// <summary>The remedy for scheduled batches that are overdue.</summary>
     public const string OverdueRemedy =
-        "check that a silo of a release with delayed events runs and adds this provider; its log has any other cause";
+        "check that a silo of a release with scheduled events runs and adds this provider; its log has any other cause";
 
     /// <summary>Explains a batch whose record cannot be read.</summary>
     public const string UnknownCause = "the recorded cause is encrypted or damaged";

@@ -28,7 +28,7 @@ internal sealed record StreamTotals(int Queued, TimeSpan Age, int Failed)
     private static readonly TimeSpan DelayedAfter = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// Gets how long a provider's first delayed batch has been due. It is zero before that time, and null without such a batch.
+    /// Gets how long a provider's first scheduled batch has been due. It is zero before that time, and null without such a batch.
     /// Only that batch's queue has it, because finding the first one of each queue would take a scan.
     /// </summary>
     public TimeSpan? DueFor { get; init; }
@@ -44,7 +44,7 @@ internal sealed record StreamTotals(int Queued, TimeSpan Age, int Failed)
 
     /// <summary>Gets a clause on the overdue batches, or null if there are none.</summary>
     public string? OverdueProblem =>
-        IsOverdue ? $"a delayed batch is overdue by {(long)DueFor.GetValueOrDefault().TotalSeconds} s" : null;
+        IsOverdue ? $"a scheduled batch is overdue by {(long)DueFor.GetValueOrDefault().TotalSeconds} s" : null;
 
     /// <summary>Gets why the streams need attention, as a clause without a remedy, or null.</summary>
     public string? Problem =>

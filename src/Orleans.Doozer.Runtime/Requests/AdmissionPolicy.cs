@@ -40,7 +40,7 @@ internal static class AdmissionPolicy
 
         if (capacity.HasReachedByDelays(ceiling))
         {
-            return $"the store has no room for more delayed events: they take {ByteSize.Format(capacity.Streams.DelayedBytes)}, "
+            return $"the store has no room for more scheduled events: they take {ByteSize.Format(capacity.Streams.DelayedBytes)}, "
                 + $"which is half of the room for a backlog; it uses {capacity.Description}; nothing was changed; {DelayRemedy}, "
                 + $"or {capacity.Enlargement}";
         }
@@ -93,7 +93,7 @@ internal static class AdmissionPolicy
             if (ceiling.IsReachedByDelays(used, streams, quota))
             {
                 return new(
-                    $"has {streams.DelayedBytes} bytes of delayed events, which is half of the room for a backlog in its quota "
+                    $"has {streams.DelayedBytes} bytes of scheduled events, which is half of the room for a backlog in its quota "
                         + $"of {quota} bytes",
                     DelayRemedy);
             }

@@ -91,7 +91,7 @@ public sealed class AdmissionPolicyTests
             Assert.Equal(
                 ["delayed publication", "pointer", "handler's delayed publication", "handler's named timeout"],
                 Writes.Keys.Where(write => IsRefused(limit, above, Writes[write])));
-            Assert.Contains("delayed events", FindRefusal(limit, above, Writes["delayed publication"]));
+            Assert.Contains("scheduled events", FindRefusal(limit, above, Writes["delayed publication"]));
             Assert.True(limit == "quota" || UsageOf(limit, warned).Reported.NeedsWarning);
         }
     }

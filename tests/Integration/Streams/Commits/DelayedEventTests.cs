@@ -150,7 +150,7 @@ public sealed class DelayedEventTests : IsolatedStoreTest
         await application.RunAsync<NamedStateGrain>(Key, grain => grain.CommitAsync(
             commit => commit.Publish(grain.Stream(), new Numbered(2) { Body = new byte[StoreBytes / 8] }, Hour)));
 
-        await ThrowsAsync(() => DelayAsync<NamedStateGrain>(application, 3, Hour), "delayed events");
+        await ThrowsAsync(() => DelayAsync<NamedStateGrain>(application, 3, Hour), "scheduled events");
         await application.RunAsync<NamedStateGrain>(Key, grain => grain.StepAsync());
         Assert.True(application.Streams.Cluster.Node(0).Store.Status.Capacity.NeedsWarning);
         await application.Store.CreateAsync("/data", new byte[StoreBytes]);

@@ -200,7 +200,7 @@ function describeScheduled({ scheduled, overdue, nextDue }) {
         return count;
     }
     return `${count} No silo has moved ${countBatches(overdue, 'overdue')} to the queue. Check that a silo of a release with `
-        + 'delayed events runs and adds this provider, and read its log.';
+        + 'scheduled events runs and adds this provider, and read its log.';
 }
 
 /**

@@ -24,7 +24,7 @@ import { PolledFeed } from '../polled-feed.js';
  * @property {number} backlog
  * @property {number} failed
  * @property {number} [age]
- * @property {number} scheduled The number of delayed batches that have not entered the queue.
+ * @property {number} scheduled The number of scheduled batches that have not entered the queue.
  * @property {number} overdue
  * @property {number} [nextDue]
  * @property {number} [failedAt] When its newest failed batch has failed.
@@ -40,7 +40,7 @@ import { PolledFeed } from '../polled-feed.js';
  * @property {string} state
  * @property {number} [published] Absent for a failed batch without a readable record.
  * @property {number} [failedAt]
- * @property {number} [due] When a delayed batch enters its queue.
+ * @property {number} [due] When a scheduled batch enters its queue.
  * @property {string} [name] The name of a timeout, unless it is encrypted.
  * @property {string} [grain] The grain that has scheduled it under that name.
  * @property {number} bytes
