@@ -16,7 +16,7 @@ internal sealed partial class KeptRecords(ValueCodec codec, Mistakes mistakes)
 
     internal int Count { get; private set; }
 
-    /// <summary>Counts a record that differs, and reports each member whose loaded values this store's silos would lose.</summary>
+    /// <summary>Counts a record that differs, and reports each member whose loaded values would be lost.</summary>
     internal void Add(TreeFile loaded, DoozerEntry stored)
     {
         Count++;
@@ -34,7 +34,7 @@ internal sealed partial class KeptRecords(ValueCodec codec, Mistakes mistakes)
             {
                 mistakes.Add(TerminalText.EscapeLine(
                     $"the input stores the member with the ID {id} as '{name}', but {stored.Path} records it as '{current}', so "
-                    + "this store's silos would lose its values; deploy a build that has the input's name, and delete that file"));
+                    + "the silos would lose its values; deploy a build with the input's name, and delete that file"));
             }
         }
     }

@@ -87,7 +87,7 @@ internal sealed class LoadCommand : Verb
         context.Output.Write(string.Create(CultureInfo.InvariantCulture, $"wrote {written} files{others}\n"));
         if (records.Count > 0)
         {
-            context.Console.WriteError($"kept {records.Count} of this store's own storage records, which differ from the input's");
+            context.Console.WriteError($"kept {records.Count} of this store's storage records, which differ from the input's");
         }
 
         return ExitCode.Success;

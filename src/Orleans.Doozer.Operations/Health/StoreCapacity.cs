@@ -100,7 +100,7 @@ internal sealed record StoreCapacity(CapacityResource Resource, long UsedBytes, 
 
             if (Streams.IsMostlyDelayed)
             {
-                return $"{ByteSize.Format(Streams.DelayedBytes)} of scheduled stream events count {Ceiling.DelayedWeight} times, to "
+                return $"{ByteSize.Format(Streams.DelayedBytes)} of scheduled events count {Ceiling.DelayedWeight} times, to "
                     + $"leave half of the backlog's room to others, so the projected use is {(long)ProjectedPercent}%";
             }
 

@@ -40,9 +40,9 @@ internal static class AdmissionPolicy
 
         if (capacity.HasReachedByDelays(ceiling))
         {
-            return $"the store has no room for more scheduled events: they take {ByteSize.Format(capacity.Streams.DelayedBytes)}, "
-                + $"which is half of the room for a backlog; it uses {capacity.Description}; nothing was changed; {DelayRemedy}, "
-                + $"or {capacity.Enlargement}";
+            return $"the store has no room for more scheduled events: they take "
+                + $"{ByteSize.Format(capacity.Streams.DelayedBytes)}, which is half of the room for a backlog; it uses "
+                + $"{capacity.Description}; nothing was changed; {DelayRemedy}, or {capacity.Enlargement}";
         }
 
         var backlog = ceiling.IsProjected && capacity.Backlog is { } clause ? $"; {clause}" : "";

@@ -87,7 +87,8 @@ public sealed class StreamRouteTests : TenantSiteTest
     {
         var directory = DelayedBatches.DirectoryOf(Root, 3, DateTimeOffset.UtcNow.AddDays(1));
         var batch = DoozerWrite.AppendedPath(directory, new(7));
-        var pointer = DoozerWrite.AppendedPath(TimeoutPointer.DirectoryOf(StreamFiles.At(Root), directory, "/a", "expiry"), new(8));
+        var pointers = TimeoutPointer.DirectoryOf(StreamFiles.At(Root), directory, "/a", "expiry");
+        var pointer = DoozerWrite.AppendedPath(pointers, new(8));
         Store.Set(batch, Numbered(1));
         Store.Set(pointer, value);
         await SignInAsync(Token);

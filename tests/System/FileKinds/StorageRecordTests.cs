@@ -31,7 +31,8 @@ public sealed class StorageRecordTests(TwoClusters clusters) : IClassFixture<Two
         await ProviderRoutes.RunAsync(route, cell, _storage, target);
 
         var view = cell.Copy ?? cell.Current;
-        Assert.Equal(Names, Encoding.UTF8.GetString(view.GetEntry(Members)!.DecodeValue(EncryptionKeys.Parse(clusters.Keys)).Span));
+        var names = view.GetEntry(Members)!.DecodeValue(EncryptionKeys.Parse(clusters.Keys));
+        Assert.Equal(Names, Encoding.UTF8.GetString(names.Span));
         Assert.Equal(route != "encrypt and undo", EncryptedValue.HasPrefix(view.GetEntry(Encryption)!.Value.Span));
         Assert.Equal(route == "delete by age", view.GetEntry(State) is null);
     }

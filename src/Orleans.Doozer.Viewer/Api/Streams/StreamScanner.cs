@@ -158,7 +158,9 @@ internal sealed class StreamScanner(StoreView view, DateTimeOffset now) : IStrea
                 await work.YieldAsync(cancellationToken);
             }
 
-            if (file is not null && TimeoutPointer.TryParse(file.Path) is { } pointer && wanted.Remove(pointer.Batch, out var batch))
+            if (file is not null
+                && TimeoutPointer.TryParse(file.Path) is { } pointer
+                && wanted.Remove(pointer.Batch, out var batch))
             {
                 batch.Pointer = PointerReport.Read(file, ReadPlain);
             }

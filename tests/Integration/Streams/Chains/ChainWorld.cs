@@ -269,7 +269,8 @@ internal sealed class ChainWorld
 
     private void RecordTimeouts(string state, byte name, DoozerWrite[] writes)
     {
-        var ended = _ledger.Timeouts.FindAll(each => each.State == state && (name == ChainTimeouts.AllNames || each.Name == name));
+        var isClear = name == ChainTimeouts.AllNames;
+        var ended = _ledger.Timeouts.FindAll(each => each.State == state && (isClear || each.Name == name));
         foreach (var timeout in ended)
         {
             // A timeout that is already due may be delivered or not.
@@ -285,7 +286,8 @@ internal sealed class ChainWorld
             }
         }
 
-        var pointer = Array.FindIndex(writes, write => write.Kind == WriteKind.Append && TimeoutPointer.Contains($"{write.Path}/1"));
+        var pointer = Array.FindIndex(
+            writes, write => write.Kind == WriteKind.Append && TimeoutPointer.Contains($"{write.Path}/1"));
         if (pointer < 0)
         {
             return;
