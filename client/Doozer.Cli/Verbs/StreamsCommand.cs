@@ -38,7 +38,8 @@ internal sealed class StreamsCommand : Verb
           doozer streams show 4711
           doozer streams retry 4711
 
-          show     prints a stream's batches, or a batch with its failures and its events
+          show     prints a stream's batches, or a batch with its failures and its events;
+                   a named timeout also has its name and its grain
           retry    delivers failed batches to the subscribers that have not handled them,
                    after the newer events that those have received meanwhile
           discard  deletes a batch, or a stream's failed batches and those that block it,
@@ -59,7 +60,7 @@ internal sealed class StreamsCommand : Verb
                 overdue    a scheduled batch has been due for more than a minute
                 delayed    the first queued batch is older than a minute
                 queued     events are waiting for their delivery
-                scheduled  events were published with a delay, and enter the queue when due
+                scheduled  events are scheduled for later, and enter the queue when due
 
         Without their key in DOOZER_ENCRYPTION_KEY_FILE, encrypted batches are listed as the
         stream '(encrypted)', and can still be retried and discarded.
