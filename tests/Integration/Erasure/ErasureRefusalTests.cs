@@ -18,7 +18,7 @@ public sealed class ErasureRefusalTests : IsolatedStoreTest
     [InlineData("failure record")]
     public async Task Erasure_WithoutTheFlag_IsRefusedUntilItIsSet(string obstacle)
     {
-        await using var application = await StartAsync();
+        await using var application = await ErasureApplication.StartAsync();
         await application.RegisterAsync(Ann);
         await (obstacle switch
         {
@@ -60,7 +60,7 @@ public sealed class ErasureRefusalTests : IsolatedStoreTest
     [Fact]
     public async Task Erasure_AnotherGrainSharesItsImplicitStream_IsRefusedUntilThatIsListed()
     {
-        await using var application = await StartAsync();
+        await using var application = await ErasureApplication.StartAsync();
         await application.RunAsync(Bob, grain => SubscribeAsync(grain, StreamOf(grain, Own, Ann)));
         await application.RunAsync(Ann, Schedule);
 
@@ -73,7 +73,7 @@ public sealed class ErasureRefusalTests : IsolatedStoreTest
     [Fact]
     public async Task Erasure_ListedStreamIsNotDoozers_IsRefused()
     {
-        await using var application = await StartAsync(silo => silo.AddMemoryStreams("memory"));
+        await using var application = await ErasureApplication.StartAsync(silo => silo.AddMemoryStreams("memory"));
         await application.RegisterAsync(Ann);
 
         await RequireRefusalAsync(
@@ -84,7 +84,7 @@ public sealed class ErasureRefusalTests : IsolatedStoreTest
     [Fact]
     public async Task Erasure_SiloLacksTheKeyOfABatch_IsRefusedButIgnoresADamagedOne()
     {
-        await using var application = await StartAsync();
+        await using var application = await ErasureApplication.StartAsync();
         await application.RegisterAsync(Ann);
         var directory = DelayedBatches.DirectoryOf(StreamApplication.Root, 0, DateTimeOffset.UtcNow + Later);
         var secret = $"{directory}/0000000000000001";
@@ -102,7 +102,8 @@ public sealed class ErasureRefusalTests : IsolatedStoreTest
     public async Task Erasure_TokenOfOneStorageMayNotPurge_IsRefused()
     {
         var limited = Store.Connect(token: await Store.CreateTokenAsync("shop", write: ["/grain/**"])).ConnectionString;
-        await using var application = await StartAsync(silo => silo.AddDoozerGrainStorage("far", limited));
+        await using var application = await ErasureApplication.StartAsync(
+            silo => silo.AddDoozerGrainStorage("far", limited));
         await application.RegisterAsync(Ann);
 
         await RequireRefusalAsync(application, grain => grain.EraseGrainAsync(), ControlPaths.PurgedVersions);
