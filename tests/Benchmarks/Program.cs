@@ -9,7 +9,7 @@ Command[] commands =
 [
     .. ApplicationCommand.Create(), .. LoadCommands.Create(), .. HelperCommands.Create(), .. PlacementCommand.Create(),
     .. ProvidersCommand.Create(), .. StreamsCommand.Create(), .. CommitsCommand.Create(), .. FeaturesCommand.Create(),
-    .. ViewsCommand.Create(),
+    .. ViewsCommand.Create(), .. TimeoutsCommand.Create(),
 ];
 foreach (var command in commands)
 {
