@@ -41,7 +41,9 @@ internal sealed class TimeoutWorkload(string directory, int grains, Cancellation
 
         var services = _silos.ServicesOf(0);
         var files = await services.GetRequiredService<IDoozer>()
-            .WalkAsync("/orleans-stream/*/*/*/*/*", cancellationToken: cancellationToken).ToListAsync(cancellationToken);
+            .WalkAsync("/orleans-stream/*/*/*/*/*", cancellationToken: cancellationToken)
+            .Where(file => DelayedBatches.Contains(file.Path) || TimeoutPointer.Contains(file.Path))
+            .ToListAsync(cancellationToken);
         if (files.Count != 2 * grains)
         {
             throw new UsageException($"{grains} timeouts have {files.Count} files after {_moves} moves");
