@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Doozer.Integration.Tests;
 using Orleans.Runtime.Placement;
-using Orleans.Streams;
 using static Orleans.Doozer.Streaming.Tests.ErasureApplication;
 
 namespace Orleans.Doozer.Streaming.Tests;

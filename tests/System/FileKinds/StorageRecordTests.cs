@@ -1,6 +1,5 @@
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
-using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.TestingHost;
 using Orleans.Storage;
 

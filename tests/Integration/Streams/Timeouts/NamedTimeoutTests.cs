@@ -1,7 +1,6 @@
 using Orleans.Doozer.Integration.Tests;
 using Orleans.Streams;
 using static Orleans.Doozer.Streaming.Tests.CommitApplication;
-using static Orleans.Doozer.Streaming.Tests.StreamApplication;
 
 namespace Orleans.Doozer.Streaming.Tests;
 
