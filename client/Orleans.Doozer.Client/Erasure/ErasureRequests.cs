@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Text;
 
 namespace Orleans.Doozer;
 
@@ -50,6 +51,7 @@ internal static class ErasureRequests
     {
         const string Purge = ControlPaths.PurgedVersions;
         DoozerCompare[] contradiction = [new(Purge, CompareKind.At, Revision.Missing), new(Purge, CompareKind.At, new(1))];
-        return doozer.CommitAsync(new(contradiction, [new(WriteKind.Set, Purge)], []), null, cancellationToken);
+        var purge = new DoozerWrite(WriteKind.Set, Purge, Encoding.UTF8.GetBytes($"{Purge}/none"));
+        return doozer.CommitAsync(new(contradiction, [purge], []), null, cancellationToken);
     }
 }

@@ -36,8 +36,8 @@ internal sealed class GrainSubscriptions(ProviderSearch search, GrainId grain)
     {
         foreach (var subscription in Remaining.Where(each => each.Stream.StreamId != spared).ToList())
         {
-            await search.PubSub.UnregisterConsumer(subscription.SubscriptionId, subscription.Stream)
-                .WaitAsync(cancellationToken).ConfigureAwait(false);
+            await search.PubSub.UnregisterConsumer(subscription.SubscriptionId, subscription.Stream, cancellationToken)
+                .ConfigureAwait(false);
             Remaining.Remove(subscription);
         }
 
