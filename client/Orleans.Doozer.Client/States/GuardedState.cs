@@ -1,9 +1,10 @@
 namespace Orleans.Doozer;
 
-/// <summary>Reaches a state in a grain's memory. Both functions must run on the grain's scheduler.</summary>
+/// <summary>Reaches a state in a grain's memory. The functions must run on the grain's scheduler.</summary>
 /// <param name="Get">Returns the state.</param>
 /// <param name="ReadAsync">Replaces it with the stored state.</param>
-internal sealed record StateAccess(Func<object?> Get, Func<CancellationToken, Task> ReadAsync);
+/// <param name="Hash">Returns a hash of the serialized state, or null if it cannot be serialized.</param>
+internal sealed record StateAccess(Func<object?> Get, Func<CancellationToken, Task> ReadAsync, Func<UInt128?> Hash);
 
 /// <summary>The last refusal of the changes that a state has in memory.</summary>
 /// <param name="Access">Reaches the state.</param>
@@ -16,6 +17,7 @@ internal sealed class GuardedState(object storage, string name)
 {
     private readonly Lock _lock = new();
     private volatile StateRefusal? _refusal;
+    private volatile bool _mayBePrepared = true;
 
     public object Storage => storage;
 
@@ -25,6 +27,26 @@ internal sealed class GuardedState(object storage, string name)
     public IJointState? Joint { get; set; }
 
     public StateRefusal? Refusal => _refusal;
+
+    /// <summary>Gets or sets the access of the activation's read. A state that has migrated has none.</summary>
+    public StateAccess? FirstRead { get; set; }
+
+    /// <summary>Gets whether the state in memory may still have changes of <c>OnActivateAsync</c> that were never written.</summary>
+    public bool MayBePrepared => _mayBePrepared;
+
+    /// <summary>Gets the hash of the state as <c>OnActivateAsync</c> has left it, or null if that is unknown.</summary>
+    public UInt128? PreparedHash { get; private set; }
+
+    public void OnActivated()
+    {
+        if (Refusal is null)
+        {
+            _mayBePrepared = true;
+            PreparedHash = FirstRead?.Hash();
+        }
+
+        FirstRead = null;
+    }
 
     public void Refuse(StateRefusal refusal)
     {
@@ -40,6 +62,7 @@ internal sealed class GuardedState(object storage, string name)
     {
         lock (_lock)
         {
+            _mayBePrepared = false;
             if (_refusal?.Number <= refusals)
             {
                 _refusal = null;

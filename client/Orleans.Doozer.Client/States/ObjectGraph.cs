@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 
 namespace Orleans.Doozer;
 
-/// <summary>Follows the fields of an application's objects, also through .NET's collections and tuples.</summary>
+/// <summary>Follows the fields of an application's objects, also through collections, tuples, delegates and timers.</summary>
 internal static class ObjectGraph
 {
     private const BindingFlags DeclaredFields =
@@ -15,17 +15,12 @@ internal static class ObjectGraph
 
     private static readonly string[] Libraries = ["System", "Microsoft.", "Newtonsoft.", "Orleans."];
 
-    /// <summary>Determines whether a grain refers to a state, or to an object in it, other than through Orleans.</summary>
-    public static bool Overlap(object? grain, object? state)
+    /// <summary>Determines whether a grain or its timers refer to a state, or to an object in it, other than through Orleans.</summary>
+    public static bool Overlap(object grain, object? timers, object state)
     {
-        if (grain is null || state is null)
-        {
-            return false;
-        }
-
         Assembly[] own = [grain.GetType().Assembly, state.GetType().Assembly];
         var parts = Walk(state, own).Where(part => IsData(part, own)).ToHashSet(ReferenceEqualityComparer.Instance);
-        return Walk(grain, own).Take(MaxGrainObjects).Any(parts.Contains);
+        return Walk(new[] { grain, timers }, own).Take(MaxGrainObjects).Any(parts.Contains);
     }
 
     private static IEnumerable<object> Walk(object root, Assembly[] own)
@@ -58,6 +53,11 @@ internal static class ObjectGraph
         if (parent is Array array && MayRefer(array.GetType().GetElementType()!))
         {
             return array.Cast<object?>();
+        }
+
+        if (parent is Delegate function)
+        {
+            return function.GetInvocationList().Select(static each => each.Target);
         }
 
         return fields.Select(field => field.GetValue(parent));
@@ -93,7 +93,9 @@ internal static class ObjectGraph
     private static bool MayRefer(Type type) => !type.IsPrimitive && !type.IsEnum && !type.IsPointer && type != typeof(string);
 
     private static bool IsContainer(Type type) =>
-        type.Namespace?.StartsWith("System.Collections", StringComparison.Ordinal) == true || type.IsAssignableTo(typeof(ITuple));
+        type.Namespace?.StartsWith("System.Collections", StringComparison.Ordinal) == true
+        || type.IsAssignableTo(typeof(ITuple))
+        || type.IsAssignableTo(typeof(IGrainTimer));
 
     private static bool IsApplications(Type type, Assembly[] own)
     {

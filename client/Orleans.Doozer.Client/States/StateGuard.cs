@@ -34,6 +34,9 @@ internal sealed class StateGuard : IGrainMigrationParticipant
     /// <summary>Gets whether a state in memory has changes that were refused.</summary>
     public bool HasRefusal => Array.Exists(_states, static state => state.Refusal is not null);
 
+    /// <summary>Gets whether the grain has an <c>OnActivateAsync</c>, which may change its states, and has not served a call.</summary>
+    public bool IsPreparing => !_hasServed && ActivationObjects.HasActivationCode(_activation);
+
     /// <summary>Makes a silo's guards see their calls. The filter must enclose all others, which may write a state too.</summary>
     public static void AddFilter(IServiceCollection services)
     {
@@ -124,12 +127,19 @@ internal sealed class StateGuard : IGrainMigrationParticipant
 
     private async Task RunAsync(IIncomingGrainCallContext call)
     {
+        var isFirst = !_hasServed;
+        if (IsPreparing)
+        {
+            Array.ForEach(_states, static state => state.OnActivated());
+        }
+
         _calls++;
         _hasServed = true;
         try
         {
             // The first call follows a refusal during the activation, and an interleaving one can arrive during a restore.
-            if (_restore is not null || (_calls == 1 && HasRefusal))
+            // Each new activation would repeat that refusal, so a grain that cannot be restored must still serve one call.
+            if (_restore is not null || (_calls == 1 && HasRefusal && !(isFirst && FindObstacle() is not null)))
             {
                 await RestoreAsync();
                 ThrowIfAbandoned();
@@ -178,7 +188,7 @@ internal sealed class StateGuard : IGrainMigrationParticipant
             {
                 Abandon("another call or write may have changed the state");
             }
-            else if (await ReadStatesAsync() is { } obstacle)
+            else if ((FindObstacle() ?? await ReadStatesAsync()) is { } obstacle)
             {
                 Abandon(obstacle);
             }
@@ -193,6 +203,20 @@ internal sealed class StateGuard : IGrainMigrationParticipant
         }
     }
 
+    /// <summary>Returns the reason why the refused states cannot be replaced, or null.</summary>
+    private string? FindObstacle()
+    {
+        // A later write of the other state would store the refused call's changes to it.
+        if (ActivationObjects.HasSeveralStates(_activation))
+        {
+            return "the same call may have changed another state";
+        }
+
+        // The grain's later changes through that reference would be acknowledged, but never written.
+        var isHeld = _states.Any(state => ActivationObjects.ReferTo(_activation, state.Refusal?.Access.Get()));
+        return isHeld ? "a field or a timer of the grain refers to the state's objects" : null;
+    }
+
     /// <returns>Null if the activation has its stored states again, and otherwise the reason why it does not.</returns>
     private async Task<string?> ReadStatesAsync()
     {
@@ -204,13 +228,12 @@ internal sealed class StateGuard : IGrainMigrationParticipant
                 continue;
             }
 
-            // The grain's later changes through that reference would be acknowledged, but never written.
-            if (ObjectGraph.Overlap(_activation.GrainInstance, access.Get()))
-            {
-                return "a field of the grain refers to the state's objects";
-            }
-
+            var mayBePrepared = state.MayBePrepared && ActivationObjects.HasActivationCode(_activation);
             await access.ReadAsync(limit.Token).WaitAsync(limit.Token);
+            if (mayBePrepared && (state.PreparedHash is not { } prepared || prepared != access.Hash()))
+            {
+                return "the stored state lacks the changes of OnActivateAsync";
+            }
         }
 
         return HasRefusal ? "reading the state has not replaced it" : null;

@@ -1,3 +1,4 @@
+using System.Reflection;
 using Newtonsoft.Json.Serialization;
 using Orleans.Doozer.StateSerialization;
 
@@ -60,7 +61,7 @@ internal sealed record NumberedClass(Type Class, List<NumberedMember> Members, s
         string[] names = [.. ListStored(contract).Select(static property => property.PropertyName!)];
         return
             from property in ListStored(contract)
-            let id = FindId(contract, property)
+            let id = FindId(property)
             where id is not null && property.DeclaringType?.IsApplications() == true
             group new NumberedMember(id, property.PropertyName!, accepted.Any(each => Matches(each, property)))
                 by DefinitionOf(property.DeclaringType!) into level
@@ -68,19 +69,20 @@ internal sealed record NumberedClass(Type Class, List<NumberedMember> Members, s
     }
 
     // The parameters of a record have IDs of their own.
-    private static string? FindId(JsonObjectContract contract, JsonProperty property)
+    private static string? FindId(JsonProperty property)
     {
-        if (IdOf(property) is { } id)
+        if (property.AttributeProvider?.GetAttributes(typeof(IdAttribute), inherit: false) is [IdAttribute own, ..])
         {
-            return $"{id}";
+            return $"{own.Id}";
         }
 
-        var parameter = contract.CreatorParameters.FirstOrDefault(each => each.UnderlyingName == property.UnderlyingName);
-        return IdOf(parameter) is { } position ? $"parameter {position}" : null;
+        return property.DeclaringType?.GetConstructors()
+            .SelectMany(static constructor => constructor.GetParameters())
+            .Where(parameter => parameter.Name == property.UnderlyingName)
+            .SelectMany(static parameter => parameter.GetCustomAttributes<IdAttribute>())
+            .Select(static attribute => $"parameter {attribute.Id}")
+            .FirstOrDefault();
     }
-
-    private static uint? IdOf(JsonProperty? property) =>
-        property?.AttributeProvider?.GetAttributes(typeof(IdAttribute), inherit: false) is [IdAttribute first, ..] ? first.Id : null;
 
     private static bool Matches(AcceptedMember accepted, JsonProperty property)
     {

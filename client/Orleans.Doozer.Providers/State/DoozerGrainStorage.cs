@@ -141,6 +141,11 @@ internal sealed class DoozerGrainStorage(
         var state = Locate(stateName, grainId);
         var guard = FindGuard(grainId);
         var refusals = guard?.Refusals ?? 0;
+        if (guard is { IsPreparing: true })
+        {
+            guard.GetState(this, stateName).FirstRead = AccessTo(stateName, grainId, grainState);
+        }
+
         var file = await doozer.GetAsync(state.Path, default, cancellationToken).ConfigureAwait(false);
         if (file is null || OrleansFiles.IsCleared(file.Path, file.Value.Span))
         {
@@ -193,9 +198,17 @@ internal sealed class DoozerGrainStorage(
             joint.OnFailed(exception);
             throw;
         }
-        catch (Exception) when (write.IsRefused && guarded is not null)
+        catch (Exception) when (write.IsRefused && guard is not null)
         {
-            guard!.Refuse(guarded, AccessTo(stateName, grainId, grainState), blocksWrites: false);
+            // Only the serializer refuses a state without an entry, and it does so on the grain's scheduler.
+            guarded ??= guard.GetState(this, stateName);
+            guard.Refuse(guarded, AccessTo(stateName, grainId, grainState), blocksWrites: false);
+            throw;
+        }
+        catch (Exception) when (write.IsRefused && Callers?.GrainContext is { } caller && caller.GrainId == grainId)
+        {
+            // Otherwise, the value that cannot be stored would fail the writes of all later calls.
+            caller.DeactivateAfterFailure("Its state cannot be serialized.");
             throw;
         }
         finally
@@ -258,7 +271,7 @@ internal sealed class DoozerGrainStorage(
         Callers?.GrainContext is { } caller && caller.GrainId == grain ? StateGuard.Find(caller) : null;
 
     private StateAccess AccessTo<T>(string stateName, GrainId grain, IGrainState<T> holder) =>
-        new(() => holder.State, cancellationToken => ReadStateAsync(stateName, grain, holder, cancellationToken));
+        new(() => holder.State, token => ReadStateAsync(stateName, grain, holder, token), () => States.Hash(holder.State));
 
     // The first commit of a state can begin during its read, so the state is looked up only now.
     private void ReportReplaced(StateGuard? guard, string stateName, int refusals)

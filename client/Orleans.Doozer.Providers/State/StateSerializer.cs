@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.IO.Hashing;
 using Orleans.Serialization;
 using Orleans.Serialization.Serializers;
 using Orleans.Storage;
@@ -43,6 +44,20 @@ internal sealed class StateSerializer(
                 isSecret,
                 $"The {state} was not written, because it cannot be serialized",
                 "Change the state's classes or the storage's serializer.");
+        }
+    }
+
+    /// <summary>Returns a hash of the serialized state, or null if it cannot be serialized.</summary>
+    public UInt128? Hash<T>(T value)
+    {
+        try
+        {
+            return XxHash128.HashToUInt128(serializer.SerializeToBytes(value).Span);
+        }
+        catch (Exception exception) when (exception is not OutOfMemoryException)
+        {
+            // A write reports the cause, and a grain that only reads must keep working.
+            return null;
         }
     }
 

@@ -11,10 +11,10 @@ internal sealed class StateWrite<T>(
 {
     private readonly HeldEtag _held = IssuedEtags.Describe(holder);
     private FencePart? _fences;
-    private bool _isRefusedByView;
+    private bool _isAdmitted;
 
-    /// <summary>Gets whether a view or a unique key has failed the write.</summary>
-    public bool IsRefused => _isRefusedByView || _fences is { HasRefused: true };
+    /// <summary>Gets whether the serializer, a view or a unique key has failed the write.</summary>
+    public bool IsRefused => !_isAdmitted || _fences is { HasRefused: true };
 
     private GrainId Grain => state.Grain!.Value;
 
@@ -27,6 +27,7 @@ internal sealed class StateWrite<T>(
         var plain = storage.States.Serialize(state, holder.State, IsSecret);
         var keys = Check(plain);
         var classes = MemberNames.EndState();
+        _isAdmitted = true;
         try
         {
             if (classes is not null)
@@ -57,16 +58,8 @@ internal sealed class StateWrite<T>(
             return null;
         }
 
-        try
-        {
-            return StateChecks.Evaluate(
-                checks, state, copy, (cause, failure, remedy) => storage.States.Report(state, cause, IsSecret, failure, remedy));
-        }
-        catch (OrleansException)
-        {
-            _isRefusedByView = true;
-            throw;
-        }
+        return StateChecks.Evaluate(
+            checks, state, copy, (cause, failure, remedy) => storage.States.Report(state, cause, IsSecret, failure, remedy));
     }
 
     private async Task CommitAsync(

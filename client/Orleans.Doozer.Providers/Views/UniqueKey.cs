@@ -36,7 +36,7 @@ internal sealed class UniqueKey(string name, ViewFollower view)
     /// <param name="expected">The revision that the write requires of the state's file.</param>
     /// <param name="value">The value.</param>
     /// <exception cref="DuplicateKeyException">Another grain has the value.</exception>
-    /// <exception cref="OrleansException">A state that cannot be deserialized may have the value.</exception>
+    /// <exception cref="OrleansException">A state whose value is unknown may have it.</exception>
     public DoozerCompare? Decide(ViewTable table, StoredState state, Revision expected, string value)
     {
         var own = view.Source.NameOf(state.Path);
@@ -55,8 +55,9 @@ internal sealed class UniqueKey(string name, ViewFollower view)
             throw new DuplicateKeyException(name, $"{failure}, because another grain has the same '{name}'. Choose another value.");
         }
 
-        // The write replaces the grain's own state. One for which only the function threw has no value until its repair takes one.
-        if (table.Undecoded.FirstOrDefault(other => other != own) is { } unknown)
+        // A repair must not wait for the other states for which only the function threw, or no state could be the first.
+        var unknowns = table.Unreadable.ContainsKey(own) ? table.Undecoded : table.Unreadable.Keys;
+        if (unknowns.FirstOrDefault(other => other != own) is { } unknown)
         {
             throw new OrleansException($"{failure}, because {view.DescribeUnreadable(table, [unknown])}.");
         }

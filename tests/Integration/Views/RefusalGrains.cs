@@ -37,3 +37,49 @@ public sealed class HandleGrain([PersistentState("state")] IPersistentState<Box>
         }
     }
 }
+
+/// <summary>Builds on its state when it is activated, in the ways that its key lists.</summary>
+public sealed class PreparedGrain([PersistentState("state")] IPersistentState<Box> state) : StateGrain(state)
+{
+    public Action<int>? Add { get; private set; }
+
+    public override async Task OnActivateAsync(CancellationToken cancellationToken)
+    {
+        foreach (var step in this.GetPrimaryKeyString().Split(','))
+        {
+            switch (step)
+            {
+                case "fills":
+                    Box.Value = 500;
+                    break;
+                case "writes":
+                    await WriteAsync();
+                    break;
+                case "delegate":
+                    Add = Box.Applied.Add;
+                    break;
+                case "timer":
+                    this.RegisterGrainTimer(static _ => Task.CompletedTask, Box, TimeSpan.FromDays(1), TimeSpan.FromDays(1));
+                    break;
+                case "is refused":
+                    Box.Text = RefusalFixture.Unexpected;
+                    await Assert.ThrowsAsync<OrleansException>(WriteAsync);
+                    break;
+            }
+        }
+    }
+}
+
+public interface IUnguardedGrain : IGrainWithStringKey
+{
+    Task SaveAsync(string? text);
+}
+
+public sealed class UnguardedGrain : Grain<Box>, IUnguardedGrain
+{
+    public Task SaveAsync(string? text)
+    {
+        State.Text = text ?? State.Text;
+        return WriteStateAsync();
+    }
+}

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.Doozer.Integration.Tests;
 using Orleans.Doozer.Streaming.Tests;
 using Orleans.Runtime.Placement;
 using static Orleans.Doozer.Streaming.Tests.CommitApplication;
@@ -20,6 +21,7 @@ public sealed class RefusalFixture : IAsyncLifetime
             .AddUniqueKey<InheritedBoxGrain, Box>("text", TextOf)
             .AddUniqueKey<ReentrantBoxGrain, Box>("text", TextOf)
             .AddUniqueKey<CachingBoxGrain, Box>("text", TextOf)
+            .AddUniqueKey<PreparedGrain, Box>("text", TextOf)
             .AddUniqueKey<HandleGrain, Box>("text", TextOf));
         Type[] types =
         [
@@ -49,7 +51,7 @@ public sealed class RefusalTests(RefusalFixture fixture) : IClassFixture<Refusal
 
     public static IEnumerable<object[]> Refusals =>
         from type in new[] { typeof(NamedStateGrain), typeof(InheritedBoxGrain) }
-        from refusal in new[] { "key", "function", "commit", "callback" }
+        from refusal in new[] { "key", "function", "serializer", "commit", "callback" }
         from isCaught in new[] { false, true }
         select new object[] { type, refusal, isCaught };
 
@@ -81,7 +83,12 @@ public sealed class RefusalTests(RefusalFixture fixture) : IClassFixture<Refusal
         async Task RefuseAsync(ICommitter grain)
         {
             seen.Add((grain.GrainContext.ActivationId, grain.Box.Text, grain.Box.Value));
-            grain.Box.Text = refusal == "function" ? RefusalFixture.Unexpected : Taken;
+            grain.Box.Text = refusal switch
+            {
+                "function" => RefusalFixture.Unexpected,
+                "serializer" => Box.Unserializable,
+                _ => Taken,
+            };
             var write = refusal switch
             {
                 "commit" => grain.StepAsync(),
@@ -169,6 +176,58 @@ public sealed class RefusalTests(RefusalFixture fixture) : IClassFixture<Refusal
         var stored = await _application.ReadAsync(typeof(CachingBoxGrain), _key);
         Assert.Equal([1], stored.Applied);
         Assert.Null(stored.Text);
+    }
+
+    [Theory]
+    [InlineData("nothing", 0, true)]
+    [InlineData("fills,writes", 500, true)]
+    [InlineData("fills", 500, false)]
+    [InlineData("delegate", 0, false)]
+    [InlineData("timer", 0, false)]
+    public async Task Refusal_ActivationHasBuiltOnTheState_KeepsTheActivationOnlyIfNothingIsLost(string steps, int value, bool stays)
+    {
+        var key = $"{steps},{_key}";
+        var first = await ObserveAsync<PreparedGrain, ActivationId>(key, grain => grain.GrainContext.ActivationId);
+
+        await Assert.ThrowsAsync<OrleansException>(
+            () => _application.RunAsync<PreparedGrain>(key, grain => SaveAsync(grain, RefusalFixture.Unexpected)));
+
+        var after = await ObserveAsync<PreparedGrain, (bool, int, string?)>(
+            key, grain => (grain.GrainContext.ActivationId == first, grain.Box.Value, grain.Box.Text));
+        Assert.Equal((stays, value, null), after);
+    }
+
+    [Fact]
+    public async Task Activation_IsRefusedAndRefersToItsState_ServesTheCallThatRepairsIt()
+    {
+        var key = $"is refused,delegate,{_key}";
+
+        await _application.RunAsync<PreparedGrain>(key, grain => SaveAsync(grain, _key));
+
+        Assert.Equal(_key, (await _application.ReadAsync(typeof(PreparedGrain), key)).Text);
+    }
+
+    [Fact]
+    public async Task RefusedCall_HasChangedASecondState_NoLaterCallSeesThatChange()
+    {
+        await Assert.ThrowsAsync<OrleansException>(() => _application.RunAsync<TwoStatesGrain>(_key, grain =>
+        {
+            ((TwoStatesGrain)grain).Other.State.Value = 1;
+            return SaveAsync(grain, Box.Unserializable);
+        }));
+
+        Assert.Equal(0, await ObserveAsync<TwoStatesGrain, int>(_key, grain => ((TwoStatesGrain)grain).Other.State.Value));
+    }
+
+    [Fact]
+    public async Task Write_FollowsAnUnserializableOneOnASiloWithoutViewsOrStreams_Succeeds()
+    {
+        await using var cluster = await TestCluster.StartAsync(
+            nodes: 1, options => options.ConfigureSilo = silo => silo.AddDoozerGrainStorageAsDefault());
+        var grain = cluster.Node(0).Silo.ServiceProvider.GetRequiredService<IGrainFactory>().GetGrain<IUnguardedGrain>(_key);
+        await Assert.ThrowsAsync<OrleansException>(() => grain.SaveAsync(Box.Unserializable));
+
+        await grain.SaveAsync(text: null);
     }
 
     [Theory]

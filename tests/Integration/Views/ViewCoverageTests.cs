@@ -111,10 +111,11 @@ public sealed class ViewCoverageTests : IsolatedStoreTest
         Assert.Contains("namedstate/bob", health.Description);
         Assert.DoesNotContain("rollback", health.Description);
 
-        await host.Services.WriteAsync("eve", "e");
+        await Assert.ThrowsAsync<OrleansException>(() => host.Services.WriteAsync("eve", "a"));
         await host.Services.WriteAsync("ann", "a");
         await Assert.ThrowsAsync<DuplicateKeyException>(() => host.Services.WriteAsync("bob", "A"));
         await host.Services.WriteAsync("bob", "b");
+        await host.Services.WriteAsync("eve", "e");
 
         Assert.Equal(HealthStatus.Healthy, (await host.Services.CheckAsync()).Status);
     }

@@ -152,7 +152,10 @@ public sealed class NamedTimeoutTests : IsolatedStoreTest
         application.Scripts.Handler = async (grain, _, token) =>
         {
             Assert.True(await grain.CommitOnceAsync(token, commit => Handle((StateGrain)grain, commit)));
-            Assert.False(await grain.CommitOnceAsync(token, "again", _ => { }) && await grain.CommitOnceAsync(token, "again", _ => { }));
+            Assert.True(await RepeatAsync());
+            Assert.False(await RepeatAsync());
+
+            Task<bool> RepeatAsync() => grain.CommitOnceAsync(token, "again", _ => { });
         };
         if (wasCleared)
         {

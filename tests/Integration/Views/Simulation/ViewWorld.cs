@@ -250,7 +250,7 @@ internal sealed class ViewWorld
         }
         catch (OrleansException)
         {
-            Assert.NotEmpty(_lastAnswer.Undecoded);
+            Assert.NotEmpty(_lastAnswer.Unreadable);
         }
     }
 

@@ -1,0 +1,48 @@
+using System.Collections.Concurrent;
+using System.Reflection;
+using Orleans.Core;
+
+namespace Orleans.Doozer;
+
+/// <summary>Finds what an activation has built on its states, which a new object in their place would break.</summary>
+internal static class ActivationObjects
+{
+    private const BindingFlags Members = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
+
+    private static readonly ConcurrentDictionary<Type, bool> ActivationCode = [];
+
+    /// <summary>Determines whether a grain's class has its own <c>OnActivateAsync</c>.</summary>
+    public static bool HasActivationCode(IGrainContext activation) =>
+        activation.GrainInstance is IGrainBase grain && ActivationCode.GetOrAdd(grain.GetType(), static type =>
+        {
+            var map = type.GetInterfaceMap(typeof(IGrainBase));
+            var index = Array.FindIndex(map.InterfaceMethods, static method => method.Name == nameof(IGrainBase.OnActivateAsync));
+            return map.TargetMethods[index].DeclaringType!.Assembly != typeof(Grain).Assembly;
+        });
+
+    public static bool HasSeveralStates(IGrainContext activation)
+    {
+        var states = new HashSet<object>(ReferenceEqualityComparer.Instance);
+        var grain = activation.GrainInstance;
+        for (var level = grain?.GetType(); level is not null; level = level.BaseType)
+        {
+            var values = level.GetFields(Members | BindingFlags.DeclaredOnly).Select(field => field.GetValue(grain));
+            states.UnionWith(values.OfType<IStorage>());
+        }
+
+        return states.Count > 1;
+    }
+
+    /// <summary>Determines whether a grain or one of its timers refers to a state, or to an object in it.</summary>
+    public static bool ReferTo(IGrainContext activation, object? state)
+    {
+        if (activation.GrainInstance is not { } grain || state is null)
+        {
+            return false;
+        }
+
+        // Orleans has no public list of an activation's timers. Without the list, any of them may refer to the state.
+        return activation.GetType().GetProperty("Timers", Members) is not { } timers
+            || ObjectGraph.Overlap(grain, timers.GetValue(activation), state);
+    }
+}
