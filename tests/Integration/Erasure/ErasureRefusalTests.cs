@@ -61,7 +61,9 @@ public sealed class ErasureRefusalTests : IsolatedStoreTest
     public async Task Erasure_AnotherGrainSharesItsImplicitStream_IsRefusedUntilThatIsListed()
     {
         await using var application = await ErasureApplication.StartAsync();
-        await application.RunAsync(Bob, grain => SubscribeAsync(grain, StreamOf(grain, Own, Ann)));
+
+        // Orleans records no subscription of a grain whose class subscribes to the namespace, so this one has another class.
+        await application.Commits.RunAsync<NamedStateGrain>(Bob, grain => SubscribeAsync(grain, StreamOf(grain, Own, Ann)));
         await application.RunAsync(Ann, Schedule);
 
         var earlier = await RequireRefusalAsync(application, grain => grain.EraseGrainAsync(Discard()), "AddStream");

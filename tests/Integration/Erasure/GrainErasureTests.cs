@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Doozer.Integration.Tests;
 using Orleans.Runtime.Placement;
-using Orleans.Streams;
 using static Orleans.Doozer.Streaming.Tests.ErasureApplication;
 
 namespace Orleans.Doozer.Streaming.Tests;
@@ -87,7 +86,9 @@ public sealed class GrainErasureTests
             await CommitApplication.ThrowsAsync(((OnceGrain)grain).Archive.ClearStateAsync, "EraseGrainAsync");
         });
 
-        await application.RunAsync(Ann, grain => Task.Run(() => Assert.Equal(0, grain.Box.Value)));
+        var value = -1;
+        await application.RunAsync(Ann, grain => Task.FromResult(value = grain.Box.Value));
+        Assert.Equal(0, value);
         Assert.Empty(await FindAsync(application.Store, Ann));
     }
 
