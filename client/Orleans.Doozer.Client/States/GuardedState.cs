@@ -1,10 +1,9 @@
 namespace Orleans.Doozer;
 
-/// <summary>Reaches a state in a grain's memory. The functions must run on the grain's scheduler.</summary>
+/// <summary>Reaches a state in a grain's memory. Both functions must run on the grain's scheduler.</summary>
 /// <param name="Get">Returns the state.</param>
 /// <param name="ReadAsync">Replaces it with the stored state.</param>
-/// <param name="Hash">Returns a hash of the serialized state, or null if it cannot be serialized.</param>
-internal sealed record StateAccess(Func<object?> Get, Func<CancellationToken, Task> ReadAsync, Func<UInt128?> Hash);
+internal sealed record StateAccess(Func<object?> Get, Func<CancellationToken, Task> ReadAsync);
 
 /// <summary>The last refusal of the changes that a state has in memory.</summary>
 /// <param name="Access">Reaches the state.</param>
@@ -28,8 +27,8 @@ internal sealed class GuardedState(object storage, string name)
 
     public StateRefusal? Refusal => _refusal;
 
-    /// <summary>Gets or sets the access of the activation's read. A state that has migrated has none.</summary>
-    public StateAccess? FirstRead { get; set; }
+    /// <summary>Gets or sets the function that hashes the state in memory. A state that has migrated has none.</summary>
+    public Func<UInt128?>? Hash { get; set; }
 
     /// <summary>Gets whether the state in memory may still have changes of <c>OnActivateAsync</c> that were never written.</summary>
     public bool MayBePrepared => _mayBePrepared;
@@ -42,10 +41,8 @@ internal sealed class GuardedState(object storage, string name)
         if (Refusal is null)
         {
             _mayBePrepared = true;
-            PreparedHash = FirstRead?.Hash();
+            PreparedHash = Hash?.Invoke();
         }
-
-        FirstRead = null;
     }
 
     public void Refuse(StateRefusal refusal)

@@ -230,7 +230,7 @@ internal sealed class StateGuard : IGrainMigrationParticipant
 
             var mayBePrepared = state.MayBePrepared && ActivationObjects.HasActivationCode(_activation);
             await access.ReadAsync(limit.Token).WaitAsync(limit.Token);
-            if (mayBePrepared && (state.PreparedHash is not { } prepared || prepared != access.Hash()))
+            if (mayBePrepared && (state.PreparedHash is not { } prepared || prepared != state.Hash!()))
             {
                 return "the stored state lacks the changes of OnActivateAsync";
             }

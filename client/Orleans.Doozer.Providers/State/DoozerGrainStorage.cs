@@ -143,7 +143,7 @@ internal sealed class DoozerGrainStorage(
         var refusals = guard?.Refusals ?? 0;
         if (guard is { IsPreparing: true })
         {
-            guard.GetState(this, stateName).FirstRead = AccessTo(stateName, grainId, grainState);
+            guard.GetState(this, stateName).Hash = HashOf(grainState);
         }
 
         var file = await doozer.GetAsync(state.Path, default, cancellationToken).ConfigureAwait(false);
@@ -271,7 +271,9 @@ internal sealed class DoozerGrainStorage(
         Callers?.GrainContext is { } caller && caller.GrainId == grain ? StateGuard.Find(caller) : null;
 
     private StateAccess AccessTo<T>(string stateName, GrainId grain, IGrainState<T> holder) =>
-        new(() => holder.State, token => ReadStateAsync(stateName, grain, holder, token), () => States.Hash(holder.State));
+        new(() => holder.State, cancellationToken => ReadStateAsync(stateName, grain, holder, cancellationToken));
+
+    private Func<UInt128?> HashOf<T>(IGrainState<T> holder) => () => States.Hash(holder.State);
 
     // The first commit of a state can begin during its read, so the state is looked up only now.
     private void ReportReplaced(StateGuard? guard, string stateName, int refusals)
