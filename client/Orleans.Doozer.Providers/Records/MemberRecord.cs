@@ -43,11 +43,18 @@ internal sealed partial class MemberRecord
     /// <param name="storedNames">All names that the class reads, including the inherited ones and those without an ID.</param>
     public (NumberedMember Member, string Earlier)? FindRename(IEnumerable<NumberedMember> members, IEnumerable<string> storedNames)
     {
-        // A name that another ID had has only been renumbered, which JSON ignores.
+        // Without a new name, the members have only been renumbered, which JSON ignores.
         var known = _names.Values.SelectMany(static list => list).ToHashSet(Names);
-        foreach (var member in members.Where(member => !member.IsAccepted && !known.Contains(member.Name)))
+        var reused = members.Where(member => _names.ContainsKey(member.Id)).ToList();
+        if (reused.TrueForAll(member => known.Contains(member.Name)))
         {
-            if (_names.TryGetValue(member.Id, out var earlier) && !storedNames.Contains(earlier[^1], Names))
+            return null;
+        }
+
+        foreach (var member in reused.Where(static member => !member.IsAccepted))
+        {
+            var earlier = _names[member.Id];
+            if (!earlier.Contains(member.Name, Names) && !storedNames.Contains(earlier[^1], Names))
             {
                 return (member, earlier[^1]);
             }

@@ -10,6 +10,7 @@ public sealed class MemberRecordTests
     [InlineData("0=A > 0=A 1=B > 0=A", null)]
     [InlineData("0=A 1=B > 0=A > 0=A 1=C", "B")]
     [InlineData("0=A 1=B > 0=B", null)]
+    [InlineData("0=A 1=B > 0=B 1=C", "A")]
     [InlineData("0=A > 0=B 1=A > 0=A", null)]
     [InlineData("0=A > 0=B A", null)]
     [InlineData("0=A 1=B > 0=B 1=A > 0=C 1=A", "B")]

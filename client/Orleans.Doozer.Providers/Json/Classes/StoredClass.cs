@@ -69,6 +69,10 @@ internal sealed class StoredClass
     /// <summary>Returns the fields that a getter uses, and that no stored member accounts for.</summary>
     public HashSet<FieldInfo> FindUnstoredFields(StoredMember member) => FindFieldsBehind(member, _ => true);
 
+    /// <summary>Determines whether the flag by which Json.NET omits a member is itself stored, so that it must omit nothing.</summary>
+    public bool StoresFlagOf(StoredMember member) =>
+        Members.Exists(flag => flag.Given.UnderlyingName == $"{member.Given.UnderlyingName}Specified");
+
     /// <summary>Determines whether the application has left it to Orleans' defaults to omit a member's zero.</summary>
     public bool CorrectsZero(StoredMember member)
     {

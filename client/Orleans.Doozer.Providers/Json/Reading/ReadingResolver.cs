@@ -146,6 +146,11 @@ internal sealed class ReadingResolver(JsonSerializer serializer) : CopyingResolv
     private JsonProperty CreateProperty(StoredClass type, StoredMember member)
     {
         var property = Copy(member.Given);
+        if (type.StoresFlagOf(member))
+        {
+            property.SetIsSpecified = null;
+        }
+
         if (member.Kind == MemberKind.Computed)
         {
             property.Ignored = true;

@@ -155,6 +155,11 @@ internal sealed class WritingResolver : CopyingResolver
     private JsonProperty CreateProperty(StoredClass type, StoredMember member)
     {
         var property = Copy(member.Given);
+        if (type.StoresFlagOf(member))
+        {
+            property.GetIsSpecified = null;
+        }
+
         if (member.Field is { } field && MemberFinder.HasId(field) && !MemberFinder.HasId(member.Info))
         {
             property.AttributeProvider = new ReflectionAttributeProvider(field);

@@ -40,6 +40,7 @@ internal static class MemberShapes
         {
             Day = v.OrZero(DayOfWeek.Friday), At = v.OrZero(DateTime.UnixEpoch.AddSeconds(v.Int())),
         }),
+        Lost("a member beside its flag", v => new Flagged { Limit = v.Int(), LimitSpecified = v.Flag() }),
         Lost("a static initial object", v => new WithStatic { Item = v.Item(), Wrapped = { Value = v.Item() } }),
         Lost("one initial object in two members", v => new Aliased { First = v.Item(), Second = v.Item() }),
         Kept("an initial object that knows its owner", v => new Owner { Part = { Count = v.Int() } }),
@@ -361,6 +362,12 @@ internal static class MemberShapes
 
         [JsonExtensionData]
         public Dictionary<string, JToken> Rest { get; } = [];
+    }
+
+    internal sealed class Flagged
+    {
+        public bool LimitSpecified { get; set; }
+        public int Limit { get; set; }
     }
 
     internal sealed class WithRequired
