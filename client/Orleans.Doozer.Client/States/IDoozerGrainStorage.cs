@@ -9,8 +9,8 @@ internal interface IDoozerGrainStorage
     /// <summary>Gets the codec of the states' files.</summary>
     ValueCodec Codec { get; }
 
-    /// <summary>Returns the bytes of a state in memory, so that a change can be detected.</summary>
-    ReadOnlyMemory<byte> Serialize(GrainId grain, string stateName, object? state);
+    /// <summary>Returns a hash of a state in memory, which reveals a change, or null if it cannot be serialized.</summary>
+    UInt128? Hash(object? state);
 
     /// <summary>Returns false only if a read finds no state of a grain whose ID has a prefix.</summary>
     Task<bool> MayHaveStatesAsync(string grainPrefix, DoozerRead read);

@@ -93,8 +93,7 @@ internal sealed class DoozerGrainStorage(
         return state;
     }
 
-    public ReadOnlyMemory<byte> Serialize(GrainId grain, string stateName, object? state) =>
-        States.Serialize(Locate(stateName, grain), state, isSecret: Encrypts == true);
+    public UInt128? Hash(object? state) => States.Hash(state);
 
     public string PathOf(GrainId grain, string stateName) => files.Of(grain, stateName);
 

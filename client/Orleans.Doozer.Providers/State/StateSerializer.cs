@@ -43,7 +43,7 @@ internal sealed class StateSerializer(
                 exception,
                 isSecret,
                 $"The {state} was not written, because it cannot be serialized",
-                "Change the state's classes or the storage's serializer.");
+                "If a computed property throws, give it [JsonIgnore]. Otherwise, change the classes or the storage's serializer.");
         }
     }
 

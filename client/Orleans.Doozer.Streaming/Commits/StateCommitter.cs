@@ -201,12 +201,14 @@ internal sealed class StateCommitter : IJointState
     private Func<bool> WatchForChanges()
     {
         var state = _access.Get();
-        var bytes = _storage.Serialize(_activation.GrainId, _name, state);
+
+        // A new state may have a computed property that throws until the first change.
+        var hash = _storage.Hash(state);
         return () =>
         {
             var current = _access.Get();
             var isAssigned = state is not ValueType && !ReferenceEquals(state, current);
-            return isAssigned || !_storage.Serialize(_activation.GrainId, _name, current).Span.SequenceEqual(bytes.Span);
+            return isAssigned || _storage.Hash(current) is not { } changed || changed != hash;
         };
     }
 

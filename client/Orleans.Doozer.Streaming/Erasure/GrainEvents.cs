@@ -26,8 +26,9 @@ internal sealed class FoundEvents
 
 /// <summary>Decides which of a provider's files name one grain.</summary>
 /// <remarks>
-/// A stream is the grain's own if it is listed, or has no other subscriber. The batches of a shared stream stay. An explicit
-/// subscription to it can end, but an implicit one cannot, so its batches would activate the grain again.
+/// A stream is the grain's own if it is listed, or has the grain's key and no other subscriber. The batches of a shared stream
+/// stay. An explicit subscription to it can end, but an implicit one cannot, so its batches would activate the grain
+/// again.
 /// </remarks>
 /// <param name="search">The provider.</param>
 /// <param name="grain">The grain.</param>
@@ -91,6 +92,12 @@ internal sealed class GrainEvents(ProviderSearch search, GrainId grain, HashSet<
         if (listed.Contains(stream.Id))
         {
             return true;
+        }
+
+        // The only subscriber of a broadcast does not own the events that later subscribers will get.
+        if (!stream.Implicit.Contains(grain) && stream.Id.GetKeyAsString() != $"{grain.Key}")
+        {
+            return false;
         }
 
         var subscriptions = await search.GetSubscriptionsAsync(stream.Id).ConfigureAwait(false);

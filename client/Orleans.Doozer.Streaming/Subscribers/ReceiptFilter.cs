@@ -162,6 +162,11 @@ internal sealed class ReceiptFilter(
 
     private async Task<Receipt> HandleAsync(IIncomingGrainCallContext context, DoozerStreamBatch batch)
     {
+        if (await DiscardedBatches.ContainsAsync(context.TargetContext, batch))
+        {
+            return new(null, null);
+        }
+
         CurrentBatch.Set(batch);
         var reception = Reception.Start(OrleansInternals.SubscriptionOf(context), batch);
         await InvokeAsync(context, batch);

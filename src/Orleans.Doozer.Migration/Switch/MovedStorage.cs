@@ -36,8 +36,7 @@ internal sealed class MovedStorage(IGrainStorage doozer, CopyGate gate)
     public Task<bool> MayHaveStatesAsync(string grainPrefix, DoozerRead read) =>
         gate.IsOpen ? ((IDoozerGrainStorage)doozer).MayHaveStatesAsync(grainPrefix, read) : Task.FromResult(true);
 
-    public ReadOnlyMemory<byte> Serialize(GrainId grain, string stateName, object? state) =>
-        ((IDoozerGrainStorage)doozer).Serialize(grain, stateName, state);
+    public UInt128? Hash(object? state) => ((IDoozerGrainStorage)doozer).Hash(state);
 
     public string PathOf(GrainId grain, string stateName) => ((IDoozerGrainStorage)doozer).PathOf(grain, stateName);
 

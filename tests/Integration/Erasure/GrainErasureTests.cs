@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Threading.Channels;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Doozer.Integration.Tests;
 using Orleans.Runtime.Placement;
@@ -109,6 +110,50 @@ public sealed class GrainErasureTests
         Assert.Equal((1, 1), (await application.CountAsync("delayed/*/*"), await application.CountAsync("failed/*/*")));
         await application.RunAsync(
             Bob, async grain => Assert.Single(await StreamOf(grain, "news", "all").GetAllSubscriptionHandles()));
+    }
+
+    [Fact]
+    public async Task Erasure_GrainIsTheOnlySubscriberOfABroadcast_KeepsItsScheduledEvent()
+    {
+        await using var application = await StartAsync();
+        await application.RunAsync(Ann, grain => SubscribeAsync(grain, StreamOf(grain, "news", "all")));
+        await application.RunAsync(
+            Bob, grain => grain.CommitAsync(commit => commit.Publish(StreamOf(grain, "news", "all"), new(1), Later)));
+
+        await application.EraseAsync(Ann, Discard());
+
+        Assert.Equal(1, await application.CountAsync("delayed/*/*"));
+    }
+
+    [Fact]
+    public async Task Erasure_ReaderHasLoadedItsBacklog_OnlyALaterEventIsHandled()
+    {
+        await using var application = await StartAsync();
+        var stream = application.Commits.Streams.StreamOf(Ann, Own);
+        var handled = Channel.CreateUnbounded<int>();
+        var mayErase = new TaskCompletionSource();
+        application.Commits.Scripts.Handler = async (grain, number, _) =>
+        {
+            await mayErase.Task;
+            if (number == 1)
+            {
+                await grain.EraseGrainAsync(Discard());
+            }
+
+            handled.Writer.TryWrite(number);
+        };
+        foreach (var number in Enumerable.Range(0, 8))
+        {
+            await stream.OnNextAsync(new(number));
+        }
+
+        mayErase.SetResult();
+        Assert.Equal((0, 1), (await NextAsync(), await NextAsync()));
+        await stream.OnNextAsync(new(99));
+
+        Assert.Equal(99, await NextAsync());
+
+        Task<int> NextAsync() => handled.Reader.ReadAsync().AsTask().WaitAsync(TestTimes.Hang);
     }
 
     [Fact]

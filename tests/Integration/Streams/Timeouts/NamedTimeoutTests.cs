@@ -140,6 +140,22 @@ public sealed class NamedTimeoutTests : IsolatedStoreTest
         Assert.Equal(0, (await application.ReadAsync(typeof(FarStateGrain), Key, "far")).Value);
     }
 
+    [Fact]
+    public async Task Event_NewStateCannotBeSerializedBeforeItsChange_CreatesIt()
+    {
+        await using var application = await CommitApplication.StartAsync();
+        application.Scripts.Handler = (grain, _, token) =>
+        {
+            grain.Box.Text = Box.Unserializable;
+            return grain.CommitOnceAsync(token, _ => grain.Box.Text = "valid");
+        };
+
+        await application.Streams.StreamOf(Key, OnceGrain.First).OnNextAsync(new(0));
+
+        await DrainAsync(application, TimeSpan.Zero);
+        Assert.Equal("valid", (await application.ReadAsync(typeof(OnceGrain), Key)).Text);
+    }
+
     [Theory]
     [InlineData("publishes", false, false)]
     [InlineData("publishes", true, false)]

@@ -59,7 +59,7 @@ public sealed class UniqueKeyRuleTests : IDisposable
     [InlineData("own=x past=x", 2, nameof(DuplicateKeyException))]
     [InlineData("own=damaged past=damaged", 1, nameof(OrleansException))]
     [InlineData("own=unexpected past=unexpected", 1, "fence")]
-    [InlineData("own=y past=unexpected", 1, "fence")]
+    [InlineData("own=y past=unexpected", 1, nameof(OrleansException))]
     [InlineData("before=x own=unexpected past=unexpected", 1, nameof(DuplicateKeyException))]
     [InlineData("before=unexpected own=unexpected past=damaged", 1, nameof(OrleansException))]
     public async Task Write_OfAValue_IsKeptFencedOrRefused(string states, long expected, string outcome)
