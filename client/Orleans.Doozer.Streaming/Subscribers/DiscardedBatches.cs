@@ -24,6 +24,7 @@ internal static class DiscardedBatches
             return false;
         }
 
+        using var scope = UnsampledScope.Start();
         if (!(await store.Client.StatAsync(batch.Path!)).Exists)
         {
             return true;

@@ -13,7 +13,7 @@ public sealed partial class LayerTests
     private static readonly string[] ClientLayers =
     [
         "Common", "Encodings", "Connection", "Routing", "Calls", "Transport", "Watching", "Locks", "DistributedLocks", "Recipes",
-        "Activations", "Health", "Configuration", "Discovery", "Jobs", "Membership", "Hosting",
+        "Activations", "States", "Erasure", "Health", "Configuration", "Discovery", "Jobs", "Membership", "Hosting",
     ];
 
     // The files beside the folders are the client's entry points, which belong to no layer.

@@ -61,9 +61,11 @@ internal sealed class Watcher
         foreach (var change in page.Events)
         {
             var expected = _world.Checker.Model.Events[(int)(next - _world.Checker.Model.FirstRevision - 1)];
+            var isPurge = expected is { Path: ControlPaths.PurgedVersions, Kind: WriteKind.Set };
+            var visible = isPurge ? PurgedPath.Hash(expected.Value) : expected.Value;
             SimFailure.Require(
                 change.Revision.Value == next && expected.Revision == next && change.Path == expected.Path
-                && Kind(change.Kind) == expected.Kind && Encoding.UTF8.GetString(change.Value.Span) == expected.Value,
+                && Kind(change.Kind) == expected.Kind && Encoding.UTF8.GetString(change.Value.Span) == visible,
                 "history", $"node {node.Index} delivered {change.Kind} {change.Path} at {change.Revision} instead of {expected}");
             SimFailure.Require(
                 ModelStamp.Of(change) == expected.Stamp, "stamp",

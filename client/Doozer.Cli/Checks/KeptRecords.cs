@@ -1,9 +1,9 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Doozer.Cli.Checks;
+using Doozer.Cli.Copies;
 using Orleans.Doozer;
 
-namespace Doozer.Cli.Copies;
+namespace Doozer.Cli.Checks;
 
 /// <summary>
 /// Keeps a load from replacing the records of a grain storage. They describe the silos of their own store, and two stores differ
