@@ -20,11 +20,17 @@ internal static class ActivationObjects
             return map.TargetMethods[index].DeclaringType!.Assembly != typeof(Grain).Assembly;
         });
 
+    /// <summary>Determines whether a grain has more than one state, also through its own helper objects.</summary>
     public static bool HasSeveralStates(IGrainContext activation)
     {
-        var states = new HashSet<object>(ReferenceEqualityComparer.Instance);
-        var grain = activation.GrainInstance;
-        for (var level = grain?.GetType(); level is not null; level = level.BaseType)
+        if (activation.GrainInstance is not { } grain)
+        {
+            return false;
+        }
+
+        // The walk does not enter Orleans' classes, one of which has the state of a Grain<T>.
+        var states = ObjectGraph.ListReachable(grain).OfType<IStorage>().ToHashSet<object>(ReferenceEqualityComparer.Instance);
+        for (var level = grain.GetType(); level is not null; level = level.BaseType)
         {
             var values = level.GetFields(Members | BindingFlags.DeclaredOnly).Select(field => field.GetValue(grain));
             states.UnionWith(values.OfType<IStorage>());

@@ -23,6 +23,9 @@ internal static class ObjectGraph
         return Walk(new[] { grain, timers }, own).Take(MaxGrainObjects).Any(parts.Contains);
     }
 
+    /// <summary>Lists the nearest objects to which a grain refers.</summary>
+    public static IEnumerable<object> ListReachable(object grain) => Walk(grain, [grain.GetType().Assembly]).Take(MaxGrainObjects);
+
     private static IEnumerable<object> Walk(object root, Assembly[] own)
     {
         var fields = new Dictionary<Type, FieldInfo[]>();

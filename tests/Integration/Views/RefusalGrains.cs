@@ -83,3 +83,11 @@ public sealed class UnguardedGrain : Grain<Box>, IUnguardedGrain
         return WriteStateAsync();
     }
 }
+
+/// <summary>Keeps its second state only in another object.</summary>
+public sealed class DelegatingGrain(
+    [PersistentState("state")] IPersistentState<Box> state, [PersistentState("other")] IPersistentState<Box> other)
+    : StateGrain(state)
+{
+    public List<IPersistentState<Box>> Others { get; } = [other];
+}

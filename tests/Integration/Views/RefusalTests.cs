@@ -207,16 +207,23 @@ public sealed class RefusalTests(RefusalFixture fixture) : IClassFixture<Refusal
         Assert.Equal(_key, (await _application.ReadAsync(typeof(PreparedGrain), key)).Text);
     }
 
-    [Fact]
-    public async Task RefusedCall_HasChangedASecondState_NoLaterCallSeesThatChange()
+    [Theory]
+    [InlineData(typeof(TwoStatesGrain))]
+    [InlineData(typeof(DelegatingGrain))]
+    public async Task RefusedCall_HasChangedASecondState_NoLaterCallSeesThatChange(Type type)
     {
-        await Assert.ThrowsAsync<OrleansException>(() => _application.RunAsync<TwoStatesGrain>(_key, grain =>
+        await Assert.ThrowsAsync<OrleansException>(() => _application.RunAsync(type, _key, grain =>
         {
-            ((TwoStatesGrain)grain).Other.State.Value = 1;
+            OtherOf(grain).Value = 1;
             return SaveAsync(grain, Box.Unserializable);
         }));
 
-        Assert.Equal(0, await ObserveAsync<TwoStatesGrain, int>(_key, grain => ((TwoStatesGrain)grain).Other.State.Value));
+        var value = -1;
+        await _application.RunAsync(type, _key, grain => Task.FromResult(value = OtherOf(grain).Value));
+        Assert.Equal(0, value);
+
+        static Box OtherOf(ICommitter grain) =>
+            grain is TwoStatesGrain direct ? direct.Other.State : ((DelegatingGrain)grain).Others[0].State;
     }
 
     [Fact]
