@@ -1,4 +1,3 @@
-using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Newtonsoft.Json;
@@ -18,11 +17,10 @@ namespace Orleans.Doozer;
 /// </remarks>
 internal sealed class StateJson : IGrainStorageSerializer
 {
-    private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false);
-
     private readonly JsonSerializerSettings _settings;
     private readonly JsonSerializer _writing;
     private readonly JsonSerializer _reading;
+    private readonly JsonSerializer _sketching;
     private readonly WritingResolver _resolver;
     private readonly ProvenClaims _proven = new();
 
@@ -32,6 +30,10 @@ internal sealed class StateJson : IGrainStorageSerializer
         _writing = JsonSerializer.Create(settings);
         Binder = _writing.SerializationBinder;
         _resolver = WritingResolver.Install(_writing);
+        _sketching = JsonSerializer.Create(settings);
+        WritingResolver.Install(_sketching);
+        _sketching.Error += static (_, failure) =>
+            failure.ErrorContext.Handled = failure.ErrorContext.Error is JsonSerializationException;
 
         // Orleans' serializer reads with the process's default settings too, and other providers have written with them.
         _reading = JsonSerializer.CreateDefault(settings);
@@ -71,7 +73,7 @@ internal sealed class StateJson : IGrainStorageSerializer
     {
         OnClass?.Invoke(typeof(T));
         var claims = new Claims(_proven);
-        var json = Write(input, typeof(T), claims, out var classes);
+        var json = Write(_writing, input, typeof(T), claims, out var classes);
         Report(classes);
         if (claims.NeedProof)
         {
@@ -95,14 +97,20 @@ internal sealed class StateJson : IGrainStorageSerializer
         return (T?)state;
     }
 
-    private byte[] Write(object? state, Type declared, Claims claims, out HashSet<Type> classes)
+    /// <summary>
+    /// Returns bytes that change whenever a stored member does. They omit a computed property that throws, and a required
+    /// member that is null, as those of a new state may.
+    /// </summary>
+    public byte[] Sketch<T>(T? input) => Write(_sketching, input, typeof(T), new(_proven), out _);
+
+    private byte[] Write(JsonSerializer serializer, object? state, Type declared, Claims claims, out HashSet<Type> classes)
     {
         var buffer = PooledBufferStream.Rent();
         try
         {
-            using var text = new StreamWriter(buffer, Utf8, bufferSize: 256, leaveOpen: true);
+            using var text = new StreamWriter(buffer, LoneSurrogates.Utf8, bufferSize: 256, leaveOpen: true);
             using var writer = new StateJsonWriter(text, _settings, claims);
-            writer.WriteRoot(_writing, _resolver, state, declared);
+            writer.WriteRoot(serializer, _resolver, state, declared);
             writer.Flush();
             classes = writer.Classes;
             return buffer.ToArray();
@@ -120,7 +128,7 @@ internal sealed class StateJson : IGrainStorageSerializer
         var found = new Claims(proven: null);
         try
         {
-            Write(reader.ReadRoot(_reading, declared), declared, found, out _);
+            Write(_writing, reader.ReadRoot(_reading, declared), declared, found, out _);
         }
         catch (Exception exception) when (exception is not (OutOfMemoryException or UnstorableStateException))
         {

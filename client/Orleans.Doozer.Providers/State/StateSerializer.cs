@@ -52,7 +52,8 @@ internal sealed class StateSerializer(
     {
         try
         {
-            return XxHash128.HashToUInt128(serializer.SerializeToBytes(value).Span);
+            var bytes = serializer is StateJson json ? json.Sketch(value) : serializer.SerializeToBytes(value);
+            return XxHash128.HashToUInt128(bytes.Span);
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {

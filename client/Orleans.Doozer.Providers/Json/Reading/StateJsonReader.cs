@@ -19,7 +19,7 @@ internal sealed class StateJsonReader : JsonTextReader
     private string? _repeated;
 
     public StateJsonReader(ReadOnlyMemory<byte> json, JsonSerializerSettings settings)
-        : base(new Utf8TextReader(json))
+        : base(LoneSurrogates.Read(json))
     {
         ArrayPool = PooledChars.Instance;
         GivenReferences = settings.ReferenceResolverProvider?.Invoke();

@@ -21,6 +21,9 @@ internal enum Risk
     /// <summary>The comparer of an initial value may merge items.</summary>
     MergedItems,
 
+    /// <summary>A default value is omitted in a class that has no place for the list of such members.</summary>
+    OmittedZero,
+
     /// <summary>A dictionary's key is stored as its text.</summary>
     Key,
 
@@ -46,7 +49,8 @@ internal enum Risk
 internal readonly record struct Claim(StoredMember? Member, Risk Risk, object? Subject, object? Value = null)
 {
     /// <summary>Gets a value indicating whether it depends only on the code, so that one proof lasts.</summary>
-    public bool IsLasting => Risk is Risk.ClassName or Risk.Constructor or Risk.Collection or Risk.Comparer or Risk.UnnamedClass;
+    public bool IsLasting =>
+        Risk is Risk.ClassName or Risk.Constructor or Risk.Collection or Risk.Comparer or Risk.UnnamedClass or Risk.OmittedZero;
 
     /// <summary>Gets a value indicating whether any successful read proves it.</summary>
     public bool NeedsOnlyARead => Risk is Risk.ClassName or Risk.Constructor;
@@ -75,6 +79,9 @@ internal readonly record struct Claim(StoredMember? Member, Risk Risk, object? S
             $"holds a {subject}, which is stored without its class; declare the member or its items with that type",
         Risk.MergedItems =>
             $"holds a {subject} with items that the comparer of its initial value would merge; use the same comparer for both",
+        Risk.OmittedZero =>
+            $"has the default value in {subject}, which would be read as its initial value; remove the initial value, or give "
+                + "that member [JsonProperty(DefaultValueHandling = DefaultValueHandling.Include)]",
         Risk.Key =>
             $"has dictionary keys of type {subject}, which cannot be read from text; use strings as keys, or give that "
                 + "type a TypeConverter",

@@ -31,6 +31,11 @@ internal static class ObjectChecks
             yield return (writer, _) => writer.Claim(Risk.Constructor, type.Type);
         }
 
+        foreach (var member in type.Members.Where(member => member.ListsZero && !type.AllowsMetadata))
+        {
+            yield return ClaimZero(member);
+        }
+
         foreach (var member in type.Members.Where(member => member.Kind == MemberKind.Computed))
         {
             if (type.Type.IsDotNet() && member.IsScalar)
@@ -50,6 +55,14 @@ internal static class ObjectChecks
             yield return (writer, value) => writer.Claim(Risk.Field, name, Digest.Of(field.GetValue(value), settings));
         }
     }
+
+    private static Check ClaimZero(StoredMember member) => (writer, value) =>
+    {
+        if (member.Given.ShouldSerialize?.Invoke(value) != false && member.IsZero(member.Get(value)))
+        {
+            writer.Claim(Risk.OmittedZero, member);
+        }
+    };
 
     private static string Name(FieldInfo field) => $"{field.DeclaringType!.Spell()}.{field.Name}";
 

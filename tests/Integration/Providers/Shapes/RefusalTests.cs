@@ -43,6 +43,7 @@ public sealed class RefusalTests
         ["constructor that needs an argument"] = (() => Hold(new Demanding(Secret)), ".Value holds a Demanding"),
         ["member of a collection"] = (() => Hold(new Page { Total = 5 }), "Page.Total"),
         ["enumerable class"] = (() => Hold(new Basket()), ".Value holds a Basket"),
+        ["default struct beside extension data"] = (() => Hold(new Extended { Owner = default }), "Extended.Owner"),
         ["long integer"] = (() => Hold(BigInteger.Pow(10, 400)), ".Value"),
         ["long chain"] = (() => Hold(Chain(100)), "Node.Next"),
     };
@@ -148,5 +149,13 @@ public sealed class RefusalTests
         public IEnumerator<int> GetEnumerator() => _items.GetEnumerator();
 
         IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+    }
+
+    private sealed class Extended
+    {
+        public GrainId Owner { get; set; } = GrainId.Create("a", Secret);
+
+        [Newtonsoft.Json.JsonExtensionData]
+        public Dictionary<string, Newtonsoft.Json.Linq.JToken> Rest { get; } = [];
     }
 }

@@ -110,13 +110,31 @@ public sealed class StateJsonTests
     public void Deserialize_JsonNull_ReturnsNull() => Assert.Null(Json.Corrected.Deserialize<Item>(new("null")));
 
     [Fact]
-    public void Text_LongOrWithALoneSurrogate_LosesOnlyThatSurrogate()
+    public void Text_IsLong_KeepsPairsThatSpanTwoBuffers()
     {
         foreach (var padding in Enumerable.Range(0, 3))
         {
             var text = new string('a', padding) + string.Concat(Enumerable.Repeat("\U0001F600", 5_000));
 
-            Assert.Equal($"{text}\uFFFD", Json.Copy($"{text}\uD83D"));
+            Assert.Equal(text, Json.Copy(text));
+        }
+    }
+
+    [Fact]
+    public void Text_HasLoneSurrogatesAmongEscapes_ComesBackAndIsValidJson()
+    {
+        var random = new Random(1);
+        string[] pieces = ["\uD83D", "\uDE00", "\\", "\"", "ud83d", "\\ud83d", "é", new('a', 100)];
+        for (var count = 0; count < 500; count++)
+        {
+            var text = string.Concat(random.GetItems(pieces, random.Next(1, 12)));
+            var state = new Dictionary<string, string> { [text] = text };
+
+            var stored = Json.Corrected.Serialize(state).ToArray();
+
+            Assert.Equal(state, Json.Copy(state));
+            Assert.True(System.Text.Unicode.Utf8.IsValid(stored) && StateRepair.IsJson(stored));
+            Assert.Single(Json.Orleans.Deserialize<Dictionary<string, string>>(new(stored))!);
         }
     }
 

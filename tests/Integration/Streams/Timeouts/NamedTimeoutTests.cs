@@ -156,6 +156,24 @@ public sealed class NamedTimeoutTests : IsolatedStoreTest
         Assert.Equal("valid", (await application.ReadAsync(typeof(OnceGrain), Key)).Text);
     }
 
+    [Fact]
+    public async Task Event_NewStateCannotBeSerializedAndIsNotChanged_IsAppliedWithoutIt()
+    {
+        await using var application = await CommitApplication.StartAsync();
+        var applied = new TaskCompletionSource<Task<bool>>();
+        application.Scripts.Handler = (grain, _, token) =>
+        {
+            grain.Box.Text = Box.Unserializable;
+            applied.TrySetResult(grain.CommitOnceAsync(token, _ => { }));
+            return applied.Task.Unwrap();
+        };
+
+        await application.Streams.StreamOf(Key, OnceGrain.First).OnNextAsync(new(0));
+
+        Assert.True(await applied.Task.Unwrap().WaitAsync(TestTimes.Hang));
+        Assert.Empty(await application.Store.WalkAsync("/grain/shop/Default/*/*").ToListAsync());
+    }
+
     [Theory]
     [InlineData("publishes", false, false)]
     [InlineData("publishes", true, false)]
