@@ -139,9 +139,9 @@ internal sealed class StateGuard : IGrainMigrationParticipant
         {
             // The first call follows a refusal during the activation, and an interleaving one can arrive during a restore.
             // Each new activation would repeat that refusal, so a grain that cannot be restored must still serve one call.
-            if (_restore is not null || (_calls == 1 && HasRefusal && !(isFirst && FindObstacle() is not null)))
+            if (_restore is not null || (_calls == 1 && HasRefusal && !(isFirst && IsStateHeld())))
             {
-                await RestoreAsync();
+                await RestoreAsync(followsActivation: isFirst);
                 ThrowIfAbandoned();
             }
 
@@ -151,7 +151,7 @@ internal sealed class StateGuard : IGrainMigrationParticipant
         {
             if (HasRefusal)
             {
-                await RestoreAsync();
+                await RestoreAsync(followsActivation: false);
             }
 
             _calls--;
@@ -168,17 +168,17 @@ internal sealed class StateGuard : IGrainMigrationParticipant
         }
     }
 
-    private Task RestoreAsync()
+    private Task RestoreAsync(bool followsActivation)
     {
         if (_abandonedBecause is not null)
         {
             return Task.CompletedTask;
         }
 
-        return _restore ??= RestoreStatesAsync(hasOtherCalls: _calls > 1);
+        return _restore ??= RestoreStatesAsync(hasOtherCalls: _calls > 1, followsActivation);
     }
 
-    private async Task RestoreStatesAsync(bool hasOtherCalls)
+    private async Task RestoreStatesAsync(bool hasOtherCalls, bool followsActivation)
     {
         // A write that the grain has not awaited starts in the next turn.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.ContinueOnCapturedContext);
@@ -188,7 +188,7 @@ internal sealed class StateGuard : IGrainMigrationParticipant
             {
                 Abandon("another call or write may have changed the state");
             }
-            else if ((FindObstacle() ?? await ReadStatesAsync()) is { } obstacle)
+            else if ((FindObstacle(followsActivation) ?? await ReadStatesAsync()) is { } obstacle)
             {
                 Abandon(obstacle);
             }
@@ -204,18 +204,19 @@ internal sealed class StateGuard : IGrainMigrationParticipant
     }
 
     /// <summary>Returns the reason why the refused states cannot be replaced, or null.</summary>
-    private string? FindObstacle()
+    private string? FindObstacle(bool followsActivation)
     {
-        // A later write of the other state would store the refused call's changes to it.
-        if (ActivationObjects.HasSeveralStates(_activation))
+        // A later write of the other state would store the refused call's changes to it. An activation has not failed.
+        if (!followsActivation && ActivationObjects.HasSeveralStates(_activation))
         {
             return "the same call may have changed another state";
         }
 
         // The grain's later changes through that reference would be acknowledged, but never written.
-        var isHeld = _states.Any(state => ActivationObjects.ReferTo(_activation, state.Refusal?.Access.Get()));
-        return isHeld ? "a field or a timer of the grain refers to the state's objects" : null;
+        return IsStateHeld() ? "a field or a timer of the grain refers to the state's objects" : null;
     }
+
+    private bool IsStateHeld() => _states.Any(state => ActivationObjects.ReferTo(_activation, state.Refusal?.Access.Get()));
 
     /// <returns>Null if the activation has its stored states again, and otherwise the reason why it does not.</returns>
     private async Task<string?> ReadStatesAsync()

@@ -38,6 +38,19 @@ public sealed class HandleGrain([PersistentState("state")] IPersistentState<Box>
     }
 }
 
+/// <summary>Has a second state, and is refused when it is activated.</summary>
+public sealed class RefusedPairGrain(
+    [PersistentState("state")] IPersistentState<Box> state, [PersistentState("other")] IPersistentState<Box> other)
+    : StateGrain(state)
+{
+    public override Task OnActivateAsync(CancellationToken cancellationToken)
+    {
+        other.State.Value = 1;
+        Box.Text = Box.Unserializable;
+        return Assert.ThrowsAsync<OrleansException>(WriteAsync);
+    }
+}
+
 /// <summary>Builds on its state when it is activated, in the ways that its key lists.</summary>
 public sealed class PreparedGrain([PersistentState("state")] IPersistentState<Box> state) : StateGrain(state)
 {

@@ -142,6 +142,10 @@ public sealed class RefusalTests(RefusalFixture fixture) : IClassFixture<Refusal
     }
 
     [Fact]
+    public async Task Activation_IsRefusedAndHasASecondState_ServesItsFirstCallWithTheStoredState() =>
+        Assert.Null(await ObserveAsync<RefusedPairGrain, string?>(_key, grain => grain.Box.Text));
+
+    [Fact]
     public async Task InterleavedCall_HasChangedTheState_KeepsItsChangeAndTheGrainIsDeactivated()
     {
         var hasChanged = new TaskCompletionSource<Task>();
