@@ -1,5 +1,4 @@
 using System.Text.Json;
-using System.Text.Json.Serialization;
 using Doozer.Cli.Copies;
 using Orleans.Doozer;
 
@@ -9,11 +8,8 @@ namespace Doozer.Cli.Checks;
 /// Keeps a load from replacing the records of a grain storage. They describe the silos of their own store, and two stores differ
 /// in them even with the same application, because no value is encrypted to the same bytes twice.
 /// </summary>
-internal sealed partial class KeptRecords(ValueCodec codec, Mistakes mistakes)
+internal sealed class KeptRecords(ValueCodec codec, Mistakes mistakes)
 {
-    // Json.NET ignores the case of a name when it reads.
-    private static readonly StringComparer Names = StringComparer.OrdinalIgnoreCase;
-
     internal int Count { get; private set; }
 
     /// <summary>Counts a record that differs, and reports each member whose loaded values would be lost.</summary>
@@ -27,23 +23,19 @@ internal sealed partial class KeptRecords(ValueCodec codec, Mistakes mistakes)
             return;
         }
 
-        HashSet<string> known = new(ours.Values.SelectMany(names => names ?? []), Names);
-        foreach ((string id, string[]? names) in theirs)
+        foreach ((NumberedMember member, string name) in ours.FindUnknownNames(theirs))
         {
-            if (names is [.., { } name] && !known.Contains(name) && ours.GetValueOrDefault(id) is [.., { } current])
-            {
-                mistakes.Add(TerminalText.EscapeLine(
-                    $"the input stores the member with the ID {id} as '{name}', but {stored.Path} records it as '{current}', so "
-                    + "the silos would lose its values; deploy a build with the input's name, and delete that file"));
-            }
+            mistakes.Add(TerminalText.EscapeLine(
+                $"the input stores the member with the ID {member.Id} as '{name}', but {stored.Path} records it as "
+                + $"'{member.Name}', so the silos would lose its values; deploy a build with the input's name, and delete that file"));
         }
     }
 
-    private Dictionary<string, string[]>? TryReadNames(string path, ReadOnlyMemory<byte> value)
+    private MemberRecord? TryReadNames(string path, ReadOnlyMemory<byte> value)
     {
         try
         {
-            return JsonSerializer.Deserialize(codec.Decode(path, value).Span, NamesJson.Default.DictionaryStringStringArray);
+            return MemberRecord.Parse(codec.Decode(path, value).Span);
         }
         catch (Exception exception) when (exception is JsonException or ValueCodecException)
         {
@@ -51,7 +43,4 @@ internal sealed partial class KeptRecords(ValueCodec codec, Mistakes mistakes)
             return null;
         }
     }
-
-    [JsonSerializable(typeof(Dictionary<string, string[]>))]
-    private sealed partial class NamesJson : JsonSerializerContext;
 }

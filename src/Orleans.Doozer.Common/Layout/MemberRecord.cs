@@ -44,7 +44,7 @@ internal sealed partial class MemberRecord
     public (NumberedMember Member, string Earlier)? FindRename(IEnumerable<NumberedMember> members, IEnumerable<string> storedNames)
     {
         // Without a new name, the members have only been renumbered, which JSON ignores.
-        var known = _names.Values.SelectMany(static list => list).ToHashSet(Names);
+        var known = ListNames();
         var reused = members.Where(member => _names.ContainsKey(member.Id)).ToList();
         if (reused.TrueForAll(member => known.Contains(member.Name)))
         {
@@ -61,6 +61,16 @@ internal sealed partial class MemberRecord
         }
 
         return null;
+    }
+
+    /// <summary>Returns the IDs whose most recent name in another store's record is unknown here, with both names.</summary>
+    public IEnumerable<(NumberedMember Member, string Foreign)> FindUnknownNames(MemberRecord other)
+    {
+        var known = ListNames();
+        return
+            from each in other._names
+            where _names.ContainsKey(each.Key) && !known.Contains(each.Value[^1])
+            select (new NumberedMember(each.Key, _names[each.Key][^1]), each.Value[^1]);
     }
 
     /// <summary>Makes the members' names the most recent ones, and returns whether that has changed the record.</summary>
@@ -81,6 +91,8 @@ internal sealed partial class MemberRecord
 
         return hasChanged;
     }
+
+    private HashSet<string> ListNames() => _names.Values.SelectMany(static list => list).ToHashSet(Names);
 
     [JsonSerializable(typeof(Dictionary<string, List<string>>))]
     private sealed partial class RecordJson : JsonSerializerContext;
