@@ -23,6 +23,13 @@ internal sealed class WriteDraft : IDisposable
         _streamWrites++;
     }
 
+    /// <summary>Returns the files that the committed transaction has appended. Each write takes one revision.</summary>
+    /// <param name="last">The revision of its last change.</param>
+    public IEnumerable<string> ListAppended(Revision last) =>
+        from each in _writes.Index()
+        where each.Item.Kind == WriteKind.Append
+        select DoozerWrite.AppendedPath(each.Item.Path, new(last.Value - (_writes.Count - 1 - each.Index)));
+
     public void Hold(IDisposable resource)
     {
         _held ??= [];

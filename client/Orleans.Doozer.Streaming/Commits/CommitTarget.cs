@@ -7,4 +7,7 @@ namespace Orleans.Doozer.Streaming;
 /// <param name="Timeouts">Finds the state's named timeouts.</param>
 /// <param name="RequireSameStoreAsync">Throws unless a provider uses the state's store.</param>
 internal sealed record CommitTarget(
-    IDoozer Doozer, string Path, GrainId Grain, StateTimeouts Timeouts, Func<StreamStore, ValueTask> RequireSameStoreAsync);
+    IDoozer Doozer, string Path, GrainId Grain, StateTimeouts Timeouts, Func<StreamStore, ValueTask> RequireSameStoreAsync)
+{
+    public KnownTimeouts Known { get; init; } = new();
+}

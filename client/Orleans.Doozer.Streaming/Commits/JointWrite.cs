@@ -10,7 +10,7 @@ internal sealed class JointWrite(CommitTarget target, List<StagedCommit> commits
         parts.Add(new EventsPart(target, batches, names?.Count ?? 0));
         if (names is not null)
         {
-            parts.Add(target.Timeouts.CreateReplacement(target.Doozer, target.Path, names));
+            parts.Add(target.Timeouts.CreateReplacement(target.Doozer, target.Path, names, target.Known));
         }
 
         // A state applies one event at a time. A mark's conditions already include its batch, which gives it the handler's room.

@@ -126,7 +126,11 @@ internal sealed class StateCommitter : IJointState
         return new JointWrite(_target, commits, OnWriteFailed);
     }
 
-    public void OnReplaced() => Interlocked.Increment(ref _generation);
+    public void OnReplaced()
+    {
+        _target.Known.Pointers = null;
+        Interlocked.Increment(ref _generation);
+    }
 
     /// <summary>Rejects all further writes at once, because the next one can start before a caller sees the failure.</summary>
     private void OnWriteFailed(List<StagedCommit> commits, Exception failure)
@@ -201,8 +205,6 @@ internal sealed class StateCommitter : IJointState
     private Func<bool> WatchForChanges()
     {
         var state = _access.Get();
-
-        // A new state may have a computed property that throws until the first change.
         var hash = _storage.Hash(state);
         return () =>
         {

@@ -11,14 +11,21 @@ internal sealed class StateTimeouts(Func<IEnumerable<(string Store, StreamFiles 
         new(() => listProviders().ToLookup(static each => each.Store, static each => each.Files));
 
     public WritePart CreateDeletion(IDoozer doozer, string statePath) =>
-        new TimeoutsPart(doozer, FindUnlessDeniedAsync(doozer, statePath), names: null);
+        new TimeoutsPart(doozer, FindUnlessDeniedAsync(doozer, statePath), names: null, new());
 
     /// <summary>Returns the part that deletes the earlier timeouts of some names.</summary>
     /// <param name="doozer">The state's store.</param>
     /// <param name="statePath">The state's file.</param>
     /// <param name="names">The names, and whether the write schedules each again.</param>
-    public WritePart CreateReplacement(IDoozer doozer, string statePath, Dictionary<string, bool> names) =>
-        new TimeoutsPart(doozer, FindUnlessDeniedAsync(doozer, statePath), names);
+    /// <param name="known">The pointers after the activation's previous commit, which the part updates.</param>
+    public WritePart CreateReplacement(IDoozer doozer, string statePath, Dictionary<string, bool> names, KnownTimeouts known)
+    {
+        var pointers = known.Pointers is { } list ? Task.FromResult(list) : FindUnlessDeniedAsync(doozer, statePath);
+
+        // A write whose outcome is unknown may have added some.
+        known.Pointers = null;
+        return new TimeoutsPart(doozer, pointers, names, known);
+    }
 
     // A provider in another cluster has no files here, so its store's name is enough to select it.
     private async Task<List<TimeoutPointer>> FindUnlessDeniedAsync(IDoozer doozer, string statePath)

@@ -11,15 +11,20 @@ internal sealed class TimeoutsPart : WritePart
     private readonly IDoozer _doozer;
     private readonly Task<List<TimeoutPointer>> _pointers;
     private readonly Dictionary<string, bool>? _names;
+    private readonly KnownTimeouts _known;
+    private List<TimeoutPointer> _kept = [];
+    private WriteDraft? _draft;
 
     /// <param name="doozer">The state's store.</param>
     /// <param name="pointers">The state's pointers, which are read while the other parts prepare.</param>
     /// <param name="names">The names to delete, and whether the write schedules each again. Null deletes all.</param>
-    public TimeoutsPart(IDoozer doozer, Task<List<TimeoutPointer>> pointers, Dictionary<string, bool>? names)
+    /// <param name="known">Receives the state's pointers after the write.</param>
+    public TimeoutsPart(IDoozer doozer, Task<List<TimeoutPointer>> pointers, Dictionary<string, bool>? names, KnownTimeouts known)
     {
         _doozer = doozer;
         _pointers = pointers;
         _names = names;
+        _known = known;
 
         // An earlier part can fail the write before this one is prepared.
         pointers.Abandon();
@@ -36,12 +41,17 @@ internal sealed class TimeoutsPart : WritePart
             draft.AddStreamWrite(new(WriteKind.Delete, pointer.Path));
         }
 
+        _draft = draft;
+        _kept = [.. isDeleted[false]];
         var added = _names?.Count(static name => name.Value) ?? 0;
         if (added > 0)
         {
-            await MakeRoomAsync(draft, [.. isDeleted[false]], added, cancellationToken).ConfigureAwait(false);
+            await MakeRoomAsync(draft, [.. _kept], added, cancellationToken).ConfigureAwait(false);
         }
     }
+
+    public override void OnCommitted(Revision revision) =>
+        _known.Pointers = [.. _kept, .. _draft!.ListAppended(revision).Select(TimeoutPointer.TryParse).OfType<TimeoutPointer>()];
 
     // The pointer of a delivered timeout stays until the next cleanup, and must not count.
     private async Task MakeRoomAsync(WriteDraft draft, List<TimeoutPointer> kept, int added, CancellationToken cancellationToken)
@@ -57,6 +67,7 @@ internal sealed class TimeoutsPart : WritePart
         foreach (var (pointer, _) in kept.Zip(batches).Where(static each => !each.Second.Exists))
         {
             draft.AddStreamWrite(new(WriteKind.Delete, pointer.Path));
+            _kept.Remove(pointer);
             count--;
         }
 

@@ -20,7 +20,7 @@ internal sealed class ChainTimeouts(ChainWorld world)
     {
         var name = (byte)world.Random.Next(Names);
         var state = await WriteStateAsync(draft, name);
-        await _timeouts.CreateReplacement(world.Client, state, new() { [$"{name}"] = true }).PrepareAsync(draft, default);
+        await _timeouts.CreateReplacement(world.Client, state, new() { [$"{name}"] = true }, new()).PrepareAsync(draft, default);
         var pointers = TimeoutPointer.DirectoryOf(Batches.Files, batch.Path, state, $"{name}");
         draft.AddStreamWrite(batch);
         draft.AddStreamWrite(new(WriteKind.Append, pointers, TimeoutPointer.Format(new($"{name}", "owner/1"))));
@@ -31,7 +31,7 @@ internal sealed class ChainTimeouts(ChainWorld world)
     {
         var name = (byte)world.Random.Next(Names);
         var state = await WriteStateAsync(draft, name);
-        await _timeouts.CreateReplacement(world.Client, state, new() { [$"{name}"] = false }).PrepareAsync(draft, default);
+        await _timeouts.CreateReplacement(world.Client, state, new() { [$"{name}"] = false }, new()).PrepareAsync(draft, default);
     }
 
     /// <summary>Clears some state, which cancels all of its timeouts.</summary>

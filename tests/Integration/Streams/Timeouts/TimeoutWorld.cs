@@ -35,7 +35,7 @@ internal sealed class TimeoutWorld : IDisposable
         new ServiceCollection().AddSerializer().BuildServiceProvider().GetRequiredService<IActivatorProvider>();
 
     private readonly ChainStore _store = new(ChainLimit.Size, ChainBug.None) { LimitBytes = 60_000 };
-    private readonly Dictionary<(GrainId, int), GrainState<Cart>> _activations = [];
+    private readonly Dictionary<(GrainId, int), Activation> _activations = [];
     private readonly Random _random;
     private readonly TimeoutBug _bug;
     private readonly IDoozer _client;
@@ -133,7 +133,7 @@ internal sealed class TimeoutWorld : IDisposable
         if (!_activations.Remove(activation, out var state))
         {
             state = new();
-            await _storage.ReadStateAsync(StateName, grain, state);
+            await _storage.ReadStateAsync(StateName, grain, state.Cart);
         }
 
         await (Happens(0.1) ? ClearAsync(grain, state) : WriteAsync(grain, state));
@@ -143,10 +143,11 @@ internal sealed class TimeoutWorld : IDisposable
         }
     }
 
-    private async Task ClearAsync(GrainId grain, GrainState<Cart> state)
+    private async Task ClearAsync(GrainId grain, Activation state)
     {
+        state.Timeouts.Pointers = null;
         _onStateWritten = () => End(grain, name: null);
-        var failure = await Record.ExceptionAsync(() => _storage.ClearStateAsync(StateName, grain, state));
+        var failure = await Record.ExceptionAsync(() => _storage.ClearStateAsync(StateName, grain, state.Cart));
         Assert.False(failure is DoozerException { IsFull: true }, "a clear needs room");
         if (failure is not null)
         {
@@ -162,14 +163,14 @@ internal sealed class TimeoutWorld : IDisposable
     }
 
     // Orleans merges the commits of a reentrant grain into one write.
-    private Task WriteAsync(GrainId grain, GrainState<Cart> state)
+    private Task WriteAsync(GrainId grain, Activation state)
     {
         _onStateWritten = null;
         var commits = Enumerable.Range(0, _random.Next(1, 4)).Select(_ => CreateCommit(grain)).ToList();
         var stored = new StoredState(Files.Of(grain, StateName), grain, StateName);
-        var target = new CommitTarget(_client, stored.Path, grain, _timeouts, static _ => default);
+        var target = new CommitTarget(_client, stored.Path, grain, _timeouts, static _ => default) { Known = state.Timeouts };
         var joint = new JointWrite(target, commits, static (_, _) => { });
-        return new StateWrite<Cart>(_storage, stored, state, checks: null, joint).RunAsync(default);
+        return new StateWrite<Cart>(_storage, stored, state.Cart, checks: null, joint).RunAsync(default);
     }
 
     private StagedCommit CreateCommit(GrainId grain)
@@ -302,6 +303,13 @@ internal sealed class TimeoutWorld : IDisposable
             _model = _model.SetItem(id, timeout with { Fate = Fate.HasArrived });
             _store.Apply(new([], [new(WriteKind.Delete, file.Path)], []));
         }
+    }
+
+    private sealed class Activation
+    {
+        public GrainState<Cart> Cart { get; } = new();
+
+        public KnownTimeouts Timeouts { get; } = new();
     }
 
     private sealed record Expectation(GrainId Grain, string? Name, DateTimeOffset Due, Fate Fate);
