@@ -8,6 +8,8 @@ public sealed partial class DoozerClient
 {
     internal HistoryReader History { get; }
 
+    internal RetainedHistory Retained { get; }
+
     /// <inheritdoc/>
     public async Task<DoozerEvent> WaitAsync(string glob, Revision from, CancellationToken cancellationToken = default)
     {

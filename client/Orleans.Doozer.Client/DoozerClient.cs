@@ -81,6 +81,7 @@ public sealed partial class DoozerClient : IDoozer, ILockStore, IAsyncDisposable
         var nodes = new NodePicker(transport, _caller, retryPolicy);
         _watches = new Watches(_options, retryPolicy, nodes);
         History = new HistoryReader(_options, retryPolicy, nodes);
+        Retained = new RetainedHistory(_options, nodes);
         _releaseTimeout = new(_time);
         _lease = new SharedLease(TakeSharedLeaseAsync, _releaseTimeout);
         if (connection.ClientPorts is { } ports)

@@ -66,6 +66,13 @@ internal sealed class NodePicker(IStoreTransport transport, StoreCaller caller, 
                 : [];
     }
 
+    /// <summary>Returns all nodes of the store.</summary>
+    public async Task<List<WatchNode>> ListAsync(CancellationToken cancellationToken)
+    {
+        var route = await caller.RouteAsync(cancellationToken).ConfigureAwait(false);
+        return [.. route.Nodes.Prepend(route.Node).Distinct().Select(node => CreateNode(node, retryPolicy.ProbeTimeout(0)))];
+    }
+
     private WatchNode CreateNode(string node, TimeSpan silence) =>
         new(node, () => transport.GetWatchChannel(node), caller.Channels, retryPolicy, silence);
 

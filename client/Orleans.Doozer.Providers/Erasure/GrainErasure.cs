@@ -9,7 +9,7 @@ namespace Orleans.Doozer;
 /// <summary>Runs the steps that erase one grain from all of a silo's Doozer providers.</summary>
 /// <remarks>
 /// Every refusal precedes the first change. A repetition after a failure must still find what is left, so the streams precede the
-/// states, from which the caller may have listed them, and no purge depends on what this attempt has found.
+/// states, from which the caller may have listed them, and no purge depends on a file that an attempt deletes.
 /// </remarks>
 /// <param name="caller">The calling activation.</param>
 /// <param name="grain">The grain to erase, which may be the caller's own.</param>

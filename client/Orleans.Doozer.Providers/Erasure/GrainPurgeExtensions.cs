@@ -10,7 +10,7 @@ public static class GrainPurgeExtensions
     /// <remarks>
     /// The call succeeds only if none of those remains, and is idempotent, so repeat it after a failure. It calls
     /// <see cref="PurgeExtensions.PurgeAsync"/>, whose times and permission apply. That also covers the delivered events of other
-    /// grains, and their earlier subscriptions. A handler may call it, and its own event is then erased too.
+    /// grains. A handler may call it, and its own event is then erased too.
     /// </remarks>
     /// <param name="grain">The calling grain.</param>
     /// <param name="options">Specifies which events may be discarded. By default, none may.</param>

@@ -51,6 +51,7 @@ internal sealed class EventErasure(ProviderSearch search, GrainId grain, bool di
         await PurgeAsync(cancellationToken).ConfigureAwait(false);
         if (_handled is not null)
         {
+            await search.WithdrawAsync([_handled.Path], cancellationToken).ConfigureAwait(false);
             await DeleteBatchAsync(_handled.Path, cancellationToken).ConfigureAwait(false);
             await _subscriptions.EndAsync(spared: null, cancellationToken).ConfigureAwait(false);
             await PurgeAsync(cancellationToken).ConfigureAwait(false);
@@ -114,8 +115,9 @@ internal sealed class EventErasure(ProviderSearch search, GrainId grain, bool di
 
     private async Task DeleteAsync(FoundEvents found, CancellationToken cancellationToken)
     {
-        await _doozer.DeleteFilesAsync(found.Belongings.Concat(found.ForeignRecords), cancellationToken).ConfigureAwait(false);
         var isQueued = found.Batches.Select(static batch => batch.Path).ToLookup(StreamPath.IsQueued);
+        await search.WithdrawAsync(isQueued[true], cancellationToken).ConfigureAwait(false);
+        await _doozer.DeleteFilesAsync(found.Belongings.Concat(found.ForeignRecords), cancellationToken).ConfigureAwait(false);
         await _doozer.DeleteFilesAsync(isQueued[false], cancellationToken).ConfigureAwait(false);
         foreach (var chunk in isQueued[true].Chunk(DoozerTransaction.MaxParts))
         {
@@ -134,6 +136,5 @@ internal sealed class EventErasure(ProviderSearch search, GrainId grain, bool di
     }
 
     // The path of a delivered batch names no stream, and any queue or due time may have had one of the grain's.
-    private Task PurgeAsync(CancellationToken cancellationToken) =>
-        Task.WhenAll(_doozer.PurgeAsync(_files.Root, cancellationToken), _subscriptions.PurgeAsync(cancellationToken));
+    private Task PurgeAsync(CancellationToken cancellationToken) => _doozer.PurgeAsync(_files.Root, cancellationToken);
 }

@@ -6,13 +6,14 @@ namespace Orleans.Doozer.Streaming;
 internal sealed class GrainSubscriptions(ProviderSearch search, GrainId grain)
 {
     private readonly HashSet<string> _directories = [];
+    private List<string> _earlier = [];
 
     /// <summary>Gets the subscriptions that have not ended yet.</summary>
     public HashSet<PubSubSubscriptionState> Remaining { get; } = [];
 
     public async Task FindAsync(HashSet<StreamId> listed, CancellationToken cancellationToken)
     {
-        var records = await search.FindRecordsAsync(grain, cancellationToken).ConfigureAwait(false);
+        (var records, _earlier) = await search.FindRecordsAsync(grain, cancellationToken).ConfigureAwait(false);
         var isCleared = records.ToLookup(static record => record.IsCleared);
         _directories.UnionWith(isCleared[true].Select(static record => DoozerPath.Parent(record.Path)));
         foreach (var stream in isCleared[false].SelectMany(search.StreamsOf).Union(listed, StreamIdComparer.Instance))
@@ -29,12 +30,15 @@ internal sealed class GrainSubscriptions(ProviderSearch search, GrainId grain)
         }
     }
 
-    /// <summary>Ends the subscriptions, and deletes the markers of the records that have no others.</summary>
+    /// <summary>Ends the subscriptions, deletes the markers of the records that have no others, and purges them.</summary>
     /// <param name="spared">A stream whose subscriptions stay, or null.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task EndAsync(StreamId? spared, CancellationToken cancellationToken)
     {
-        foreach (var subscription in Remaining.Where(each => each.Stream.StreamId != spared).ToList())
+        var ending = Remaining.Where(each => each.Stream.StreamId != spared).ToList();
+        await search.WithdrawAsync(ending.Select(static each => $"{each.SubscriptionId.Guid}"), cancellationToken)
+            .ConfigureAwait(false);
+        foreach (var subscription in ending)
         {
             await search.PubSub.UnregisterConsumer(subscription.SubscriptionId, subscription.Stream, cancellationToken)
                 .ConfigureAwait(false);
@@ -46,9 +50,10 @@ internal sealed class GrainSubscriptions(ProviderSearch search, GrainId grain)
             await new GrainDirectory(search.Records!.Doozer, directory).DeleteMarkersAsync(cancellationToken)
                 .ConfigureAwait(false);
         }
-    }
 
-    /// <summary>Purges all records, because only their history shows to which streams the grain has once subscribed.</summary>
-    public Task PurgeAsync(CancellationToken cancellationToken) =>
-        search.Records?.Doozer.PurgeAsync(SubscriptionIndex.RootOf(search.Records), cancellationToken) ?? Task.CompletedTask;
+        foreach (var chunk in _directories.Union(_earlier).Chunk(DoozerTransaction.MaxParts))
+        {
+            await Task.WhenAll(chunk.Select(path => search.Records!.Doozer.PurgeAsync(path, cancellationToken))).ConfigureAwait(false);
+        }
+    }
 }

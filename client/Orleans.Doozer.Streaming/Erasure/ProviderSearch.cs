@@ -7,6 +7,8 @@ namespace Orleans.Doozer.Streaming;
 /// <summary>Finds the files and the subscriptions of one provider for all erasures of a silo.</summary>
 internal sealed class ProviderSearch
 {
+    private const int NamesPerCommand = 1000;
+
     private readonly IServiceProvider _services;
     private readonly OrleansInternals _orleans;
     private readonly SubscriptionFinder _finder;
@@ -39,9 +41,18 @@ internal sealed class ProviderSearch
         _events.QueryAsync(index => index.Find(grain, streams), cancellationToken);
 
     /// <inheritdoc cref="SubscriptionIndex.Find"/>
-    public Task<List<SubscriptionRecord>> FindRecordsAsync(GrainId grain, CancellationToken cancellationToken) =>
-        _subscriptions?.QueryAsync(index => index.Find(grain), cancellationToken)
-            ?? Task.FromResult<List<SubscriptionRecord>>([]);
+    public Task<FoundRecords> FindRecordsAsync(GrainId grain, CancellationToken cancellationToken) =>
+        _subscriptions?.QueryAsync(index => index.Find(grain), cancellationToken) ?? Task.FromResult(new FoundRecords([], []));
+
+    /// <summary>Makes all readers stop calling for some batches or subscriptions. Call it before those are removed.</summary>
+    public async Task WithdrawAsync(IEnumerable<string> names, CancellationToken cancellationToken)
+    {
+        foreach (var chunk in names.Chunk(NamesPerCommand))
+        {
+            await _services.GetRequiredKeyedService<SiloSurvey>(Store.Provider).SendToReadersAsync(chunk)
+                .WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+    }
 
     public async Task<PubSubSubscriptionState[]> GetSubscriptionsAsync(StreamId stream)
     {

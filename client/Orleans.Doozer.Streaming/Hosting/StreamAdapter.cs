@@ -124,6 +124,12 @@ internal sealed class StreamAdapter : IQueueAdapterFactory, IQueueAdapter, ICont
             return _services.GetRequiredService<DeliveryTable>().CountHandledFollowers(delivery);
         }
 
+        if (arg is string[] withdrawn)
+        {
+            _services.GetRequiredKeyedService<Withdrawals>(Name).Add(withdrawn);
+            return null;
+        }
+
         // A client that starts together with the first silo must not publish before it can see that the provider encrypts.
         await _encryption.GetMarkerAsync().ConfigureAwait(false);
         return _store.Location;

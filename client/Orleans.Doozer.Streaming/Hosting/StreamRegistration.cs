@@ -60,6 +60,7 @@ internal sealed record StreamRegistration(string Name)
         StateGuard.AddFilter(services);
         services.AddHostedService(provider => provider.GetRequiredService<BacklogMeter>());
         services.AddKeyedSingleton(name, (provider, _) => new SiloSurvey(provider, StoreOf(provider)));
+        services.AddKeyedSingleton(name, (provider, _) => new Withdrawals(StoreOf(provider).Time));
         services.AddKeyedSingleton(name, (provider, _) => new SubscriptionFinder(provider, StoreOf(provider)));
         services.TryAddKeyedTransient<IStreamQueueBalancer>(name, (provider, _) => new QueueBalancer(provider, name));
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => new ProviderUpkeep(provider, name));

@@ -4,7 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Orleans.Doozer.Streaming;
 
-/// <summary>Keeps the batches that a reader had loaded before an erasure from bringing the grain back.</summary>
+/// <summary>Keeps a discarded batch from its handler if its call has outrun the cancellation by <see cref="Withdrawals"/>.</summary>
 /// <remarks>
 /// An erasure deletes the batches before it ends its activation, and a stream is delivered in order. A later activation therefore
 /// has to check each stream only until it finds a batch that exists.

@@ -104,7 +104,8 @@ internal sealed class OrleansInternals
 
     /// <summary>Calls a subscriber with a batch.</summary>
     public async Task DeliverAsync(
-        IAddressable consumer, Subscription subscription, QualifiedStreamId stream, IBatchContainer batch)
+        IAddressable consumer, Subscription subscription, QualifiedStreamId stream, IBatchContainer batch,
+        CancellationToken cancellationToken)
     {
         var id = GuidId.GetGuidId(subscription.Id);
 
@@ -112,7 +113,7 @@ internal sealed class OrleansInternals
         object? handshake = null;
         for (var calls = 0; calls < 3; calls++)
         {
-            var call = (Task)_deliverBatch.Invoke(consumer, [id, stream, batch, handshake, NoCancellation])!;
+            var call = (Task)_deliverBatch.Invoke(consumer, [id, stream, batch, handshake, cancellationToken])!;
             await call;
             handshake = _handshakeOf.Invoke(call);
             if (handshake is null)

@@ -14,6 +14,7 @@ internal sealed class SubscriberCaller(IServiceProvider services, string provide
     private readonly GrainInterfaceType _consumer =
         services.GetRequiredService<OrleansInternals>().GetConsumerInterface(services);
 
+    private readonly Withdrawals _withdrawals = services.GetRequiredKeyedService<Withdrawals>(provider);
     private readonly IStreamFilter? _filter = services.GetKeyedService<IStreamFilter>(provider);
     private readonly bool _hasCallFilter = CallFilters.HasForeign<IOutgoingGrainCallFilter>(services);
 
@@ -56,15 +57,22 @@ internal sealed class SubscriberCaller(IServiceProvider services, string provide
     private async Task<Answer> CallAsync(Subscription subscription, DoozerStreamBatch batch, ReaderLog log)
     {
         var stream = new QualifiedStreamId(provider, batch.StreamId);
+        var delivery = _withdrawals.Begin(batch.Path!, subscription.Id);
         try
         {
-            if (PassesFilter(subscription, batch, log))
+            if (!delivery.IsCancellationRequested && PassesFilter(subscription, batch, log))
             {
                 batch.ImportRequestContext();
-                await StreamTracing.DeliverAsync(batch, subscription.Subscriber, () => SendAsync(subscription, stream, batch));
+                await StreamTracing.DeliverAsync(
+                    batch, subscription.Subscriber, () => SendAsync(subscription, stream, batch, delivery.Token));
             }
 
             return Answer.Handled with { Followers = batch.HandledFollowers };
+        }
+        catch (Exception) when (delivery.IsCancellationRequested)
+        {
+            // The grain has been erased, so a failure needs neither another attempt nor a record.
+            return Answer.Handled;
         }
         catch (UnhandledEventsException receipt)
         {
@@ -85,16 +93,21 @@ internal sealed class SubscriberCaller(IServiceProvider services, string provide
         {
             return Answer.Of(exception);
         }
+        finally
+        {
+            _withdrawals.End(delivery);
+        }
     }
 
     /// <summary>Sends a batch, and then the events that Orleans has skipped after a handler's <c>ResumeAsync</c>.</summary>
-    private async Task SendAsync(Subscription subscription, QualifiedStreamId stream, DoozerStreamBatch batch)
+    private async Task SendAsync(
+        Subscription subscription, QualifiedStreamId stream, DoozerStreamBatch batch, CancellationToken cancellationToken)
     {
         while (true)
         {
             try
             {
-                await _orleans.DeliverAsync(ReferenceTo(subscription), subscription, stream, batch);
+                await _orleans.DeliverAsync(ReferenceTo(subscription), subscription, stream, batch, cancellationToken);
                 return;
             }
             catch (UnhandledEventsException receipt) when (receipt.NextIndex > batch.FirstIndex)

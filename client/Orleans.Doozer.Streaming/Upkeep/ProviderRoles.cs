@@ -27,7 +27,7 @@ internal sealed class ProviderRoles(IReadOnlyDictionary<SiloAddress, ProviderRol
     /// </summary>
     public bool UsesRing => !Has(ProviderRole.None);
 
-    private IEnumerable<SiloAddress> Readers =>
+    public IEnumerable<SiloAddress> Readers =>
         roles.Where(static each => each.Value != ProviderRole.None).Select(static each => each.Key);
 
     /// <summary>Returns the reader of a queue, by rendezvous hashing, so that another silo's change rarely moves it.</summary>

@@ -46,6 +46,9 @@ internal sealed partial class SiloSurvey(IServiceProvider services, StreamStore 
         return new(roles);
     }
 
+    /// <summary>Sends a command's argument to each active silo that has the provider, and fails unless all answer.</summary>
+    public Task SendToReadersAsync(object argument) => Task.WhenAll(GetRoles().Readers.Select(silo => SendAsync(silo, argument)));
+
     // The source has no timer to release, and the loops that it cancels still read its token.
     public void Dispose() => _disposed.Cancel();
 
@@ -70,6 +73,19 @@ internal sealed partial class SiloSurvey(IServiceProvider services, StreamStore 
 
     private async Task<ProviderRole> AskAsync(SiloAddress silo)
     {
+        try
+        {
+            return await SendAsync(silo, Question).ConfigureAwait(false);
+        }
+        catch (Exception exception) when (exception is not OutOfMemoryException)
+        {
+            LogUnanswered(_logger, exception, silo, store.Provider);
+            return ProviderRole.Unknown;
+        }
+    }
+
+    private async Task<ProviderRole> SendAsync(SiloAddress silo, object argument)
+    {
         if (!services.GetRequiredService<IClusterManifestProvider>().Current.Silos.TryGetValue(silo, out var manifest))
         {
             return ProviderRole.Unknown;
@@ -83,7 +99,7 @@ internal sealed partial class SiloSurvey(IServiceProvider services, StreamStore 
         try
         {
             var answer = await services.GetRequiredService<OrleansInternals>().SendCommandAsync(
-                services.GetRequiredService<IGrainFactory>(), silo, store.Provider, ClientLocationCheck.Command, Question)
+                services.GetRequiredService<IGrainFactory>(), silo, store.Provider, ClientLocationCheck.Command, argument)
                 .ConfigureAwait(false);
             return Enum.TryParse(answer as string, out ProviderRole role) ? role : ProviderRole.Reader;
         }
@@ -91,11 +107,6 @@ internal sealed partial class SiloSurvey(IServiceProvider services, StreamStore 
         {
             // Orleans throws the first if no provider has the name, and the second if the provider is of another kind.
             return ProviderRole.None;
-        }
-        catch (Exception exception) when (exception is not OutOfMemoryException)
-        {
-            LogUnanswered(_logger, exception, silo, store.Provider);
-            return ProviderRole.Unknown;
         }
     }
 

@@ -156,6 +156,102 @@ public sealed class GrainErasureTests
         Task<int> NextAsync() => handled.Reader.ReadAsync().AsTask().WaitAsync(TestTimes.Hang);
     }
 
+    [Theory]
+    [InlineData(Own, Ann, false)]
+    [InlineData(Own, Ann, true)]
+    [InlineData("news", "all", false)]
+    public async Task Erasure_DeliveriesWaitForTheGrain_NoneActivatesItAgain(string space, string key, bool isInHandler)
+    {
+        var sent = Channel.CreateUnbounded<int>();
+        await using var application = await StartAsync(silo => silo.AddOutgoingGrainCallFilter(call =>
+        {
+            var invocation = call.Invoke();
+            if (OrleansInternals.FindBatch(call) is not null)
+            {
+                sent.Writer.TryWrite(0);
+            }
+
+            return invocation;
+        }));
+        var stream = application.Commits.Streams.StreamOf(key, space);
+        var mayErase = new TaskCompletionSource();
+        var erased = new TaskCompletionSource<IGrainContext>();
+        application.Commits.Scripts.Handler = (grain, _, _) => EraseAsync(grain);
+        var erasure = Task.CompletedTask;
+        if (!isInHandler)
+        {
+            var isBusy = new TaskCompletionSource();
+            erasure = application.RunAsync(Ann, async grain =>
+            {
+                await (space == Own ? Task.CompletedTask : SubscribeAsync(grain, StreamOf(grain, space, key)));
+                isBusy.SetResult();
+                await EraseAsync(grain);
+            });
+            await isBusy.Task;
+        }
+
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(number => stream.OnNextAsync(new(number))));
+        await sent.Reader.ReadAsync();
+        mayErase.SetResult();
+        await erasure;
+        var activation = await erased.Task.WaitAsync(TestTimes.Hang);
+        await activation.Deactivated;
+
+        await application.Commits.Streams.UntilFilesAsync(queued: 0, failed: 0);
+        var grains = application.Commits.Silo.GetRequiredService<IGrainFactory>();
+        var reference = (GrainReference)grains.GetGrain(activation.GrainId);
+        Assert.Equal(0, await grains.GetGrain<IManagementGrain>(0).GetGrainActivationCount(reference));
+
+        async Task EraseAsync(ICommitter grain)
+        {
+            await mayErase.Task;
+            await grain.EraseGrainAsync(Discard());
+            erased.TrySetResult(grain.GrainContext);
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Erasure_HasLeftASharedStreamEarlier_PurgesThatRecordAndNoOther(bool followsAnother)
+    {
+        await using var application = await StartAsync();
+        if (followsAnother)
+        {
+            await application.EraseAsync("another");
+        }
+
+        await application.RunAsync(Bob, grain => SubscribeAsync(grain, StreamOf(grain, "news", "all")));
+        await application.RunAsync(Ann, grain => SubscribeAsync(grain, StreamOf(grain, "news", "all")));
+        var earlier = await FindAsync(application.Store, Ann);
+        await application.RunAsync(
+            Ann, async grain => await (await StreamOf(grain, "news", "all").GetAllSubscriptionHandles())[0].UnsubscribeAsync());
+        await application.RunAsync(Bob, grain => SubscribeAsync(grain, StreamOf(grain, "sports", "all")));
+        var before = await application.Store.RevisionAsync();
+        await application.RunAsync("carl", grain => SubscribeAsync(grain, StreamOf(grain, "sports", "all")));
+
+        await application.EraseAsync(Ann);
+
+        await RequireErasedAsync(application.Store, Ann, earlier);
+        Assert.Equal(2, await application.Store.WalkAsync("/grain/**", DoozerRead.At(before)).CountAsync(IsRecord));
+
+        static bool IsRecord(DoozerEntry file) => file.Path.Contains("%2Fall/", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Search_RecordsAreVersioned_SuspectsTheHistoryOfAll()
+    {
+        await using var application = await StartAsync();
+        var versions = new VersionList([new("/grain")]);
+        await application.Store.SetAsync(ControlPaths.VersionedDirectories, versions.Encode(), Revision.Clobber);
+        await application.RunAsync(Bob, grain => SubscribeAsync(grain, StreamOf(grain, "news", "all")));
+        var search = new ProviderSearch(application.Commits.Silo, StreamRegistration.GetStores(application.Commits.Silo)[0]);
+
+        var found = await search.FindRecordsAsync(GrainId.Create("customer", Ann), default);
+
+        Assert.Equal(["/grain/shop/PubSubStore"], found.Earlier);
+    }
+
     [Fact]
     public async Task Erasure_StreamIsListed_DiscardsItsEventsAndTheSubscriptionsOfOthers()
     {

@@ -1,0 +1,27 @@
+using Orleans.Doozer.Integration.Tests;
+
+namespace Orleans.Doozer.Streaming.Tests;
+
+[Trait(Tier.Name, Tier.Ci)]
+public sealed class RetainedHistoryTests
+{
+    [Fact]
+    public async Task Read_NodesRetainDifferentRanges_ReturnsEachChangeThatOneOfThemHas()
+    {
+        await using var cluster = await TestCluster.StartAsync(
+            3, options => options.ConfigureNode = (index, node) => node.History = index == 1 ? 60 : 20);
+        var client = (DoozerClient)cluster.Client;
+        List<Revision> written = [];
+        for (var number = 0; number < 100; number++)
+        {
+            written.Add(await client.SetAsync($"/records/{number}", "value", Revision.Missing));
+        }
+
+        HashSet<Revision> read = [];
+        var isComplete = await client.Retained.TryReadAsync("/records/*", written[^1], change => read.Add(change.Revision), default);
+
+        Assert.True(isComplete);
+        Assert.Superset(written[^50..].ToHashSet(), read);
+        Assert.DoesNotContain(written[0], read);
+    }
+}
