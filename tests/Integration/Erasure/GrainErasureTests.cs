@@ -176,7 +176,7 @@ public sealed class GrainErasureTests
         var stream = application.Commits.Streams.StreamOf(key, space);
         var mayErase = new TaskCompletionSource();
         var erased = new TaskCompletionSource<IGrainContext>();
-        application.Commits.Scripts.Handler = (grain, _, _) => EraseAsync(grain);
+        application.Commits.Scripts.Handler = (grain, _, _) => isInHandler ? EraseAsync(grain) : Task.CompletedTask;
         var erasure = Task.CompletedTask;
         if (!isInHandler)
         {

@@ -5,11 +5,13 @@ namespace Orleans.Doozer.Streaming.Tests;
 [Trait(Tier.Name, Tier.Ci)]
 public sealed class RetainedHistoryTests
 {
-    [Fact]
-    public async Task Read_NodesRetainDifferentRanges_ReturnsEachChangeThatOneOfThemHas()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task Read_NodesRetainDifferentRanges_ReturnsEachChangeThatOneOfThemHas(int longest)
     {
         await using var cluster = await TestCluster.StartAsync(
-            3, options => options.ConfigureNode = (index, node) => node.History = index == 1 ? 60 : 20);
+            3, options => options.ConfigureNode = (index, node) => node.History = index == longest ? 60 : 20);
         var client = (DoozerClient)cluster.Client;
         List<Revision> written = [];
         for (var number = 0; number < 100; number++)
