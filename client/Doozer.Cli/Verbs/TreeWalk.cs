@@ -48,7 +48,7 @@ internal sealed class TreeWalk(Session session, long revision)
         List<TreeEntry> entries = [];
         foreach (string[] page in paths.Chunk(RequestsMax))
         {
-            TreeEntry?[] found = await Task.WhenAll(page.Select(path => StatAsync(path, cancellationToken)));
+            TreeEntry?[] found = await Task.WhenAll(page.Select(path => StatChildAsync(directory, path, cancellationToken)));
             entries.AddRange(page.Zip(found, (path, entry) => entry ?? new(path, IsDirectory: false)));
         }
 
@@ -101,6 +101,21 @@ internal sealed class TreeWalk(Session session, long revision)
         }
     }
 
+    /// <summary>Returns null for a file whose value at the revision has been purged.</summary>
+    private async Task<TreeEntry?> StatChildAsync(string directory, string path, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await StatAsync(path, cancellationToken);
+        }
+        catch (ServerErrorException error) when (error.Code == ServerError.TooLate)
+        {
+            // No purge fails the STAT of a directory, so this throws only if the revision has left the history.
+            await StatAsync(directory, cancellationToken);
+            return null;
+        }
+    }
+
     private async Task<IReadOnlyList<string>> ListNamesAsync(string directory, CancellationToken cancellationToken)
     {
         try
@@ -142,6 +157,11 @@ internal sealed class TreeWalk(Session session, long revision)
         catch (ServerErrorException error) when (!hasStarted && (error.IsFinal || error.Reason == (int)DoozerErrorCode.BadPath))
         {
             // An access token may cover only a part of the directory, and a glob is limited to fewer characters than a path.
+            return false;
+        }
+        catch (ServerErrorException error) when (error.Code == ServerError.TooLate)
+        {
+            // A value may have been purged while its name can still be listed.
             return false;
         }
     }

@@ -68,6 +68,22 @@ public sealed class PurgeTests : IAsyncLifetime
             log.Output.TrimEnd().Split('\n').Select(line => line.Split(' ')[1]));
     }
 
+    [Theory]
+    [InlineData("find /shop", 3)]
+    [InlineData("ls /shop/shared", 3)]
+    [InlineData("ls /shop/shared", 200)]
+    public async Task Listing_AFileHasOutlivedItsPurge_IsUnchanged(string command, int files)
+    {
+        long before = Enumerable.Range(0, files).Max(number => Store.Set($"/shop/shared/{number}", "ann, bob"));
+        CommandResult expected = await RunAsync($"-r {before} {command}");
+        Store.Set("/shop/shared/1", "bob");
+        await RunAsync("versions purge /shop/shared/1 --force");
+
+        CommandResult listed = await RunAsync($"-r {before} {command}");
+
+        Assert.Equal((0, expected.Output), (listed.ExitCode, listed.Output));
+    }
+
     [Fact]
     public async Task Purge_PathIsPersonalData_LeavesItInNoFile()
     {

@@ -162,13 +162,13 @@ public sealed class GrainErasureTests
     [InlineData("news", "all", false)]
     public async Task Erasure_DeliveriesWaitForTheGrain_NoneActivatesItAgain(string space, string key, bool isInHandler)
     {
-        var sent = Channel.CreateUnbounded<int>();
+        var sent = Channel.CreateUnbounded<Task>();
         await using var application = await StartAsync(silo => silo.AddOutgoingGrainCallFilter(call =>
         {
             var invocation = call.Invoke();
             if (OrleansInternals.FindBatch(call) is not null)
             {
-                sent.Writer.TryWrite(0);
+                sent.Writer.TryWrite(invocation);
             }
 
             return invocation;
@@ -191,13 +191,18 @@ public sealed class GrainErasureTests
         }
 
         await Task.WhenAll(Enumerable.Range(0, 8).Select(number => stream.OnNextAsync(new(number))));
-        await sent.Reader.ReadAsync();
+        await sent.Reader.WaitToReadAsync();
         mayErase.SetResult();
         await erasure;
         var activation = await erased.Task.WaitAsync(TestTimes.Hang);
         await activation.Deactivated;
 
         await application.Commits.Streams.UntilFilesAsync(queued: 0, failed: 0);
+        while (sent.Reader.TryRead(out var call))
+        {
+            await Record.ExceptionAsync(() => call);
+        }
+
         var grains = application.Commits.Silo.GetRequiredService<IGrainFactory>();
         var reference = (GrainReference)grains.GetGrain(activation.GrainId);
         Assert.Equal(0, await grains.GetGrain<IManagementGrain>(0).GetGrainActivationCount(reference));

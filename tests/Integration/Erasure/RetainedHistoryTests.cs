@@ -11,10 +11,10 @@ public sealed class RetainedHistoryTests
     public async Task Read_NodesRetainDifferentRanges_ReturnsEachChangeThatOneOfThemHas(int longest)
     {
         await using var cluster = await TestCluster.StartAsync(
-            3, options => options.ConfigureNode = (index, node) => node.History = index == longest ? 60 : 20);
+            3, options => options.ConfigureNode = (index, node) => node.History = index == longest ? 150 : 20);
         var client = (DoozerClient)cluster.Client;
         List<Revision> written = [];
-        for (var number = 0; number < 100; number++)
+        for (var number = 0; number < 300; number++)
         {
             written.Add(await client.SetAsync($"/records/{number}", "value", Revision.Missing));
         }
@@ -23,7 +23,7 @@ public sealed class RetainedHistoryTests
         var isComplete = await client.Retained.TryReadAsync("/records/*", written[^1], change => read.Add(change.Revision), default);
 
         Assert.True(isComplete);
-        Assert.Superset(written[^50..].ToHashSet(), read);
+        Assert.Superset(written[^140..].ToHashSet(), read);
         Assert.DoesNotContain(written[0], read);
     }
 }
