@@ -157,7 +157,7 @@ public sealed class GrainErasureTests
     }
 
     [Theory]
-    [InlineData(Own, Ann, false)]
+    [InlineData(Orders, Ann, false)]
     [InlineData(Own, Ann, true)]
     [InlineData("news", "all", false)]
     public async Task Erasure_DeliveriesWaitForTheGrain_NoneActivatesItAgain(string space, string key, bool isInHandler)
@@ -176,14 +176,16 @@ public sealed class GrainErasureTests
         var stream = application.Commits.Streams.StreamOf(key, space);
         var mayErase = new TaskCompletionSource();
         var erased = new TaskCompletionSource<IGrainContext>();
-        application.Commits.Scripts.Handler = (grain, _, _) => isInHandler ? EraseAsync(grain) : Task.CompletedTask;
+        application.Commits.Scripts.Handler = (grain, _, _) => EraseAsync(grain);
         var erasure = Task.CompletedTask;
         if (!isInHandler)
         {
             var isBusy = new TaskCompletionSource();
-            erasure = application.RunAsync(Ann, async grain =>
+
+            // This class is not reentrant, so its deliveries wait.
+            erasure = application.Commits.RunAsync<NamedStateGrain>(Ann, async grain =>
             {
-                await (space == Own ? Task.CompletedTask : SubscribeAsync(grain, StreamOf(grain, space, key)));
+                await SubscribeAsync(grain, StreamOf(grain, space, key));
                 isBusy.SetResult();
                 await EraseAsync(grain);
             });

@@ -6,13 +6,15 @@ namespace Orleans.Doozer.Streaming.Tests;
 public sealed class RetainedHistoryTests
 {
     [Theory]
-    [InlineData(0)]
-    [InlineData(1)]
-    public async Task Read_NodesRetainDifferentRanges_ReturnsEachChangeThatOneOfThemHas(int longest)
+    [InlineData(0, false)]
+    [InlineData(1, false)]
+    [InlineData(2, true)]
+    public async Task Read_NodesRetainDifferentRanges_ReturnsEachChangeThatOneOfThemHas(int longest, bool usesTcp)
     {
         await using var cluster = await TestCluster.StartAsync(
             3, options => options.ConfigureNode = (index, node) => node.History = index == longest ? 150 : 20);
-        var client = (DoozerClient)cluster.Client;
+        await using var tcp = DoozerClient.Connect(cluster.ConnectionString);
+        var client = usesTcp ? tcp : (DoozerClient)cluster.Client;
         List<Revision> written = [];
         for (var number = 0; number < 300; number++)
         {
