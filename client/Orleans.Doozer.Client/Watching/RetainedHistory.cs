@@ -6,9 +6,9 @@ namespace Orleans.Doozer;
 internal sealed class RetainedHistory(DoozerClientOptions options, NodePicker nodes)
 {
     /// <summary>Passes on the matching changes up to a revision, and possibly later ones, in no particular order.</summary>
-    /// <returns>False if a node has not answered for all of its history.</returns>
+    /// <returns>False if a node has not answered for all of its history, or if the receiver has rejected a change.</returns>
     public async Task<bool> TryReadAsync(
-        string glob, Revision through, Action<DoozerEvent> onChange, CancellationToken cancellationToken)
+        string glob, Revision through, Predicate<DoozerEvent> accept, CancellationToken cancellationToken)
     {
         var request = new WatchRequest(glob, new(1), TimeSpan.Zero, options.PageSize) { IncludesPurged = true };
 
@@ -24,12 +24,11 @@ internal sealed class RetainedHistory(DoozerClientOptions options, NodePicker no
             for (var from = start; from < end;)
             {
                 page ??= await PollAsync(node, request, from, cancellationToken).ConfigureAwait(false);
-                if (page is not { Status.Error: DoozerErrorCode.None } || page.Next <= from)
+                if (page is not { Status.Error: DoozerErrorCode.None } || page.Next <= from || !Array.TrueForAll(page.Events, accept))
                 {
                     return false;
                 }
 
-                Array.ForEach(page.Events, onChange);
                 from = page.Next;
                 page = null;
             }

@@ -22,6 +22,9 @@ internal sealed record FoundRecords(List<SubscriptionRecord> Current, List<strin
 /// <remarks>It reads the records and their history once, and then only their changes.</remarks>
 internal sealed class SubscriptionIndex(IDoozerGrainStorage storage)
 {
+    // Each new subscriber rewrites its stream's record, so the history of a crowded stream grows with their square.
+    private const long MaxHistoryBytes = 4 << 20;
+
     private readonly ErasureDecoder _decoder = new(storage.Codec);
     private readonly string _glob = $"{RootOf(storage)}/{DoozerPath.Escape($"{OrleansInternals.RendezvousGrain}/")}*/*";
 
@@ -29,6 +32,7 @@ internal sealed class SubscriptionIndex(IDoozerGrainStorage storage)
     private readonly Dictionary<string, SubscriptionRecord> _recordsByHash = [];
     private SubscriptionHistory _history = new();
     private ReadStatus? _position;
+    private long _decodedBytes;
 
     /// <summary>Returns the directory of the rendezvous grain with a key.</summary>
     public static string DirectoryOf(IDoozerGrainStorage storage, string key) =>
@@ -95,7 +99,8 @@ internal sealed class SubscriptionIndex(IDoozerGrainStorage storage)
         }
 
         _history.HasGap = false;
-        if (!await client.Retained.TryReadAsync(_glob, through, AddPrevious, cancellationToken).ConfigureAwait(false))
+        _decodedBytes = 0;
+        if (!await client.Retained.TryReadAsync(_glob, through, TryAddPrevious, cancellationToken).ConfigureAwait(false))
         {
             _history.HasGap = true;
         }
@@ -130,6 +135,7 @@ internal sealed class SubscriptionIndex(IDoozerGrainStorage storage)
             return false;
         }
 
+        _decodedBytes = 0;
         try
         {
             for (var target = now.Revision; position.Revision < target; _position = position)
@@ -138,6 +144,11 @@ internal sealed class SubscriptionIndex(IDoozerGrainStorage storage)
                     .ConfigureAwait(false);
                 foreach (var change in page.Changes)
                 {
+                    if (!TryAddPrevious(change))
+                    {
+                        return false;
+                    }
+
                     await ApplyAsync(change, cancellationToken).ConfigureAwait(false);
                 }
 
@@ -156,7 +167,6 @@ internal sealed class SubscriptionIndex(IDoozerGrainStorage storage)
 
     private async Task ApplyAsync(DoozerEvent change, CancellationToken cancellationToken)
     {
-        AddPrevious(change);
         if (change.Kind == DoozerEventKind.Set)
         {
             await AddAsync(new(change.Path, change.Value, change.Revision), cancellationToken).ConfigureAwait(false);
@@ -166,13 +176,19 @@ internal sealed class SubscriptionIndex(IDoozerGrainStorage storage)
         _recordsByHash.Remove(change.Kind == DoozerEventKind.Purged ? change.Path : PurgedPath.Hash(change.Path));
     }
 
-    private void AddPrevious(DoozerEvent change)
+    /// <summary>Adds the value that a change has replaced. Returns false if this update has examined too much.</summary>
+    private bool TryAddPrevious(DoozerEvent change)
     {
-        if (change.Previous is not { } previous)
+        if (change.Previous is { } previous)
         {
-            return;
+            AddPrevious(previous);
         }
 
+        return _decodedBytes <= MaxHistoryBytes;
+    }
+
+    private void AddPrevious(DoozerEntry previous)
+    {
         if (OrleansFiles.IsCleared(previous.Path, previous.Value.Span))
         {
             _history.Add(previous.Path, []);
@@ -200,7 +216,9 @@ internal sealed class SubscriptionIndex(IDoozerGrainStorage storage)
     private List<string>? ReadStrings(DoozerEntry file)
     {
         List<string> texts = [];
-        var json = new Utf8JsonReader(_decoder.Decode(file).Span);
+        var value = _decoder.Decode(file);
+        _decodedBytes += value.Length;
+        var json = new Utf8JsonReader(value.Span);
         try
         {
             while (json.Read())

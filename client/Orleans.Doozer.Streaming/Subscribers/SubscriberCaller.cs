@@ -25,9 +25,16 @@ internal sealed class SubscriberCaller(IServiceProvider services, string provide
     public bool TakesFollowers(GrainId subscriber) =>
         _filter is null && !_hasCallFilter && !StreamTracing.IsEnabled && !subscriber.IsClient();
 
-    /// <exception cref="Exception">The subscription of a client that has left could not be removed.</exception>
+    /// <exception cref="Exception">
+    /// The store has not answered, or the subscription of a client that has left could not be removed.
+    /// </exception>
     public async Task<Answer> DeliverAsync(Subscription subscription, DoozerStreamBatch batch, ReaderLog log)
     {
+        if (_withdrawals.MayHaveDeleted(batch.Path!) && !await ExistsAsync(batch))
+        {
+            return Answer.Handled;
+        }
+
         var answer = await CallAsync(subscription, batch, log);
         return answer.Kind == AnswerKind.Failed ? answer with { Context = TryReadContext(batch) } : answer;
     }
@@ -54,13 +61,20 @@ internal sealed class SubscriberCaller(IServiceProvider services, string provide
         }
     }
 
+    private async Task<bool> ExistsAsync(DoozerStreamBatch batch)
+    {
+        using var scope = UnsampledScope.Start();
+        return (await services.GetRequiredKeyedService<StreamStore>(provider).Client.StatAsync(batch.Path!)).Exists;
+    }
+
     private async Task<Answer> CallAsync(Subscription subscription, DoozerStreamBatch batch, ReaderLog log)
     {
         var stream = new QualifiedStreamId(provider, batch.StreamId);
         var delivery = _withdrawals.Begin(batch.Path!, subscription.Id);
         try
         {
-            if (!delivery.IsCancellationRequested && PassesFilter(subscription, batch, log))
+            delivery.Token.ThrowIfCancellationRequested();
+            if (PassesFilter(subscription, batch, log))
             {
                 batch.ImportRequestContext();
                 await StreamTracing.DeliverAsync(
@@ -71,8 +85,8 @@ internal sealed class SubscriberCaller(IServiceProvider services, string provide
         }
         catch (Exception) when (delivery.IsCancellationRequested)
         {
-            // The grain has been erased, so a failure needs neither another attempt nor a record.
-            return Answer.Handled;
+            // Once the erasure has removed the batch or the subscription, the next attempt makes no call.
+            return Answer.Postponed;
         }
         catch (UnhandledEventsException receipt)
         {

@@ -3,32 +3,31 @@ using System.Collections.Concurrent;
 namespace Orleans.Doozer.Streaming;
 
 /// <summary>
-/// The batches and the subscriptions that erasures have ended, and that this silo's readers may still have in memory. A call
+/// The batches and the subscriptions that erasures are removing, and that this silo's readers may still have in memory. A call
 /// for one of them would activate the erased grain, whose <c>OnActivateAsync</c> may write a state or subscribe again.
 /// </summary>
-/// <remarks>A batch is identified by its path, and a subscription by its ID. Neither reveals the grain's key.</remarks>
+/// <remarks>
+/// A withdrawal only postpones calls, because the erasure may fail, or an operator may undo it. A batch is identified by its path,
+/// and a subscription by its ID. Neither reveals the grain's key.
+/// </remarks>
 internal sealed class Withdrawals(TimeProvider time)
 {
-    // A reader can keep a batch through all of its attempts.
-    private static readonly TimeSpan Lifetime = TimeSpan.FromHours(1);
+    /// <summary>The time for which calls are postponed. A reader looks a subscription up again before it repeats a call.</summary>
+    public static readonly TimeSpan Pause = TimeSpan.FromMinutes(1);
 
-    private readonly ConcurrentDictionary<string, bool> _batches = [];
-    private readonly ConcurrentDictionary<Guid, bool> _subscriptions = [];
+    // A reader can keep a batch through all attempts of the batches that precede it.
+    private static readonly TimeSpan Memory = TimeSpan.FromHours(1);
+
+    private readonly ConcurrentDictionary<string, long> _withdrawnAt = [];
     private readonly ConcurrentDictionary<Delivery, bool> _deliveries = [];
 
     /// <summary>Withdraws some batches and subscriptions, and cancels their calls, which may wait for the erasing call.</summary>
     public void Add(string[] names)
     {
+        var now = time.GetTimestamp();
         foreach (var name in names)
         {
-            if (Guid.TryParse(name, out var subscription))
-            {
-                _subscriptions[subscription] = true;
-            }
-            else
-            {
-                _batches[name] = true;
-            }
+            _withdrawnAt[name] = now;
         }
 
         foreach (var (delivery, _) in _deliveries)
@@ -36,8 +35,11 @@ internal sealed class Withdrawals(TimeProvider time)
             CancelIfWithdrawn(delivery);
         }
 
-        ForgetLaterAsync(names).Ignore();
+        ForgetLaterAsync(names, now).Ignore();
     }
+
+    /// <summary>Determines whether an erasure may have deleted a batch.</summary>
+    public bool MayHaveDeleted(string batch) => _withdrawnAt.ContainsKey(batch);
 
     /// <summary>Returns the call of a batch, whose token is canceled as soon as either is withdrawn.</summary>
     public Delivery Begin(string batch, Guid subscription)
@@ -52,22 +54,20 @@ internal sealed class Withdrawals(TimeProvider time)
 
     private void CancelIfWithdrawn(Delivery delivery)
     {
-        if (_batches.ContainsKey(delivery.Batch) || _subscriptions.ContainsKey(delivery.Subscription))
+        if (!_withdrawnAt.IsEmpty && (IsPaused(delivery.Batch) || IsPaused($"{delivery.Subscription}")))
         {
             delivery.Cancel();
         }
     }
 
-    private async Task ForgetLaterAsync(string[] names)
+    private bool IsPaused(string name) => _withdrawnAt.TryGetValue(name, out var start) && time.GetElapsedTime(start) < Pause;
+
+    private async Task ForgetLaterAsync(string[] names, long withdrawnAt)
     {
-        await Task.Delay(Lifetime, time).ConfigureAwait(false);
+        await Task.Delay(Memory, time).ConfigureAwait(false);
         foreach (var name in names)
         {
-            _batches.TryRemove(name, out _);
-            if (Guid.TryParse(name, out var subscription))
-            {
-                _subscriptions.TryRemove(subscription, out _);
-            }
+            _withdrawnAt.TryRemove(new(name, withdrawnAt));
         }
     }
 

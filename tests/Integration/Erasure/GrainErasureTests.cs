@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Integration.Tests;
 using Orleans.Runtime.Placement;
 using static Orleans.Doozer.Streaming.Tests.ErasureApplication;
@@ -243,6 +244,44 @@ public sealed class GrainErasureTests
         Assert.Equal(2, await application.Store.WalkAsync("/grain/**", DoozerRead.At(before)).CountAsync(IsRecord));
 
         static bool IsRecord(DoozerEntry file) => file.Path.Contains("%2Fall/", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Withdrawal_ItsSubscriptionSurvives_LosesNoEvent()
+    {
+        var time = new FakeTimeProvider();
+        await using var application = await StartAsync(silo => silo.Services.AddKeyedSingleton(Provider, new Withdrawals(time)));
+        var handled = Channel.CreateUnbounded<int>();
+        application.Commits.Scripts.Handler = (_, number, _) => handled.Writer.WriteAsync(number).AsTask();
+        await application.RunAsync(Ann, grain => SubscribeAsync(grain, StreamOf(grain, "news", "all")));
+        await application.RunAsync(Bob, grain => SubscribeAsync(grain, StreamOf(grain, "news", "all")));
+        var stream = application.Commits.Streams.StreamOf("all", "news");
+        var search = new ProviderSearch(application.Commits.Silo, StreamRegistration.GetStores(application.Commits.Silo)[0]);
+        await search.WithdrawAsync([$"{(await search.GetSubscriptionsAsync(stream.StreamId))[0].SubscriptionId.Guid}"], default);
+
+        await stream.OnNextAsync(new(7));
+        await handled.Reader.ReadAsync().AsTask().WaitAsync(TestTimes.Hang);
+        time.Advance(Withdrawals.Pause);
+
+        await application.Commits.Streams.UntilFilesAsync(queued: 0, failed: 0);
+        Assert.Equal(1, handled.Reader.Count);
+    }
+
+    [Fact]
+    public async Task Search_TheRecordsHaveALargeHistory_SuspectsAllInsteadOfReadingIt()
+    {
+        await using var application = await StartAsync();
+        await application.RunAsync(Bob, grain => SubscribeAsync(grain, StreamOf(grain, "news", "all")));
+        var record = await application.Store.WalkAsync("/grain/*/PubSubStore/*all/*").SingleAsync();
+        for (var count = 0; count < 12; count++)
+        {
+            await application.Store.SetAsync(record.Path, $"\"{new string('x', 500_000)}\"", Revision.Clobber);
+        }
+
+        var search = new ProviderSearch(application.Commits.Silo, StreamRegistration.GetStores(application.Commits.Silo)[0]);
+        var found = await search.FindRecordsAsync(GrainId.Create("customer", Ann), default);
+
+        Assert.Equal(["/grain/shop/PubSubStore"], found.Earlier);
     }
 
     [Fact]

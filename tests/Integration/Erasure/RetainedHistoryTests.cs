@@ -22,10 +22,16 @@ public sealed class RetainedHistoryTests
         }
 
         HashSet<Revision> read = [];
-        var isComplete = await client.Retained.TryReadAsync("/records/*", written[^1], change => read.Add(change.Revision), default);
+        var isComplete = await client.Retained.TryReadAsync("/records/*", written[^1], Accept, default);
 
         Assert.True(isComplete);
         Assert.Superset(written[^140..].ToHashSet(), read);
         Assert.DoesNotContain(written[0], read);
+
+        bool Accept(DoozerEvent change)
+        {
+            read.Add(change.Revision);
+            return true;
+        }
     }
 }
