@@ -20,12 +20,12 @@ internal static class ActivationObjects
             return map.TargetMethods[index].DeclaringType!.Assembly != typeof(Grain).Assembly;
         });
 
-    /// <summary>Determines whether a grain has more than one state, also through its own helper objects.</summary>
-    public static bool HasSeveralStates(IGrainContext activation)
+    /// <summary>Returns a grain's states, including those of its own helper objects.</summary>
+    public static List<IStorage> ListStates(IGrainContext activation)
     {
         if (activation.GrainInstance is not { } grain)
         {
-            return false;
+            return [];
         }
 
         // The walk does not enter Orleans' classes, one of which has the state of a Grain<T>.
@@ -36,8 +36,14 @@ internal static class ActivationObjects
             states.UnionWith(values.OfType<IStorage>());
         }
 
-        return states.Count > 1;
+        return [.. states.Cast<IStorage>()];
     }
+
+    /// <summary>Returns the objects that a state has in memory. There is one, unless its class has several state types.</summary>
+    public static IEnumerable<object?> ValuesOf(IStorage state) =>
+        from contract in state.GetType().GetInterfaces()
+        where contract.IsGenericType && contract.GetGenericTypeDefinition() == typeof(IStorage<>)
+        select contract.GetProperty(nameof(IStorage<>.State))!.GetValue(state);
 
     /// <summary>Determines whether a grain or one of its timers refers to a state, or to an object in it.</summary>
     public static bool ReferTo(IGrainContext activation, object? state)

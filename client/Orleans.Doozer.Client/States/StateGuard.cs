@@ -139,7 +139,7 @@ internal sealed class StateGuard : IGrainMigrationParticipant
         {
             // The first call follows a refusal during the activation, and an interleaving one can arrive during a restore.
             // Each new activation would repeat that refusal, so a grain that cannot be restored must still serve one call.
-            if (_restore is not null || (_calls == 1 && HasRefusal && !(isFirst && IsStateHeld())))
+            if (_restore is not null || (_calls == 1 && HasRefusal && !(isFirst && FindObstacle(followsActivation: true) is not null)))
             {
                 await RestoreAsync(followsActivation: isFirst);
                 ThrowIfAbandoned();
@@ -188,7 +188,7 @@ internal sealed class StateGuard : IGrainMigrationParticipant
             {
                 Abandon("another call or write may have changed the state");
             }
-            else if ((FindObstacle(followsActivation) ?? await ReadStatesAsync()) is { } obstacle)
+            else if ((FindObstacle(followsActivation) ?? await ReadStatesAsync(followsActivation)) is { } obstacle)
             {
                 Abandon(obstacle);
             }
@@ -206,20 +206,22 @@ internal sealed class StateGuard : IGrainMigrationParticipant
     /// <summary>Returns the reason why the refused states cannot be replaced, or null.</summary>
     private string? FindObstacle(bool followsActivation)
     {
-        // A later write of the other state would store the refused call's changes to it. An activation has not failed.
-        if (!followsActivation && ActivationObjects.HasSeveralStates(_activation))
+        // A later write of the other state would store the refused call's changes to it.
+        var states = ActivationObjects.ListStates(_activation);
+        if (!followsActivation && states.Count > 1)
         {
             return "the same call may have changed another state";
         }
 
         // The grain's later changes through that reference would be acknowledged, but never written.
-        return IsStateHeld() ? "a field or a timer of the grain refers to the state's objects" : null;
+        var values = states.Count > 1 ? states.SelectMany(ActivationObjects.ValuesOf) : [];
+        var isHeld = values.Concat(_states.Select(static state => state.Refusal?.Access.Get()))
+            .Any(value => ActivationObjects.ReferTo(_activation, value));
+        return isHeld ? "a field or a timer of the grain refers to the state's objects" : null;
     }
 
-    private bool IsStateHeld() => _states.Any(state => ActivationObjects.ReferTo(_activation, state.Refusal?.Access.Get()));
-
     /// <returns>Null if the activation has its stored states again, and otherwise the reason why it does not.</returns>
-    private async Task<string?> ReadStatesAsync()
+    private async Task<string?> ReadStatesAsync(bool followsActivation)
     {
         using var limit = new CancellationTokenSource(MaxRestoreTime, DoozerClock.Of(_activation.ActivationServices));
         foreach (var state in _states)
@@ -235,6 +237,12 @@ internal sealed class StateGuard : IGrainMigrationParticipant
             {
                 return "the stored state lacks the changes of OnActivateAsync";
             }
+        }
+
+        // The activation may have moved a value from another state into the refused one.
+        if (followsActivation && ActivationObjects.ListStates(_activation) is { Count: > 1 } states)
+        {
+            await Task.WhenAll(states.Select(state => state.ReadStateAsync(limit.Token))).WaitAsync(limit.Token);
         }
 
         return HasRefusal ? "reading the state has not replaced it" : null;

@@ -43,6 +43,8 @@ public sealed class RefusedPairGrain(
     [PersistentState("state")] IPersistentState<Box> state, [PersistentState("other")] IPersistentState<Box> other)
     : StateGrain(state)
 {
+    public int OtherValue => other.State.Value;
+
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
         other.State.Value = 1;

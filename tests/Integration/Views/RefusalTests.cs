@@ -142,8 +142,9 @@ public sealed class RefusalTests(RefusalFixture fixture) : IClassFixture<Refusal
     }
 
     [Fact]
-    public async Task Activation_IsRefusedAndHasASecondState_ServesItsFirstCallWithTheStoredState() =>
-        Assert.Null(await ObserveAsync<RefusedPairGrain, string?>(_key, grain => grain.Box.Text));
+    public async Task Activation_IsRefusedAndHasASecondState_ServesItsFirstCallWithBothStoredStates() => Assert.Equal(
+        (null, 0),
+        await ObserveAsync<RefusedPairGrain, (string?, int)>(_key, grain => (grain.Box.Text, ((RefusedPairGrain)grain).OtherValue)));
 
     [Fact]
     public async Task InterleavedCall_HasChangedTheState_KeepsItsChangeAndTheGrainIsDeactivated()
