@@ -47,6 +47,7 @@ public sealed class SignalTests
     public async Task Load_StandardInputIsClosed_FailsInsteadOfReadingTheRuntimesSignals()
     {
         Skip.IfNot(OperatingSystem.IsLinux(), "the check needs /proc");
+        Skip.If(Programs.Doozer == Programs.BuiltDoozer, "only the native program starts without standard input");
         await using var peer = ScriptedPeer.Answering(_ => new Response { Rev = 10 });
 
         var result = await Programs.RunAsync("sh", ["-c", "exec \"$0\" load <&-", Programs.Doozer], uri: peer.Uri);
