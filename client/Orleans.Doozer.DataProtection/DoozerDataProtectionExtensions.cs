@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.AspNetCore.DataProtection.KeyManagement.Internal;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Options;
 using Orleans.Doozer;
 
 #pragma warning disable IDE0130 // The method belongs in the namespace of the other PersistKeysTo methods.
@@ -78,10 +79,14 @@ public static class DoozerDataProtectionExtensions
         services.AddSingleton<KeySupplier>();
         services.AddSingleton<ExpiringKeyManager>();
         services.Replace(ServiceDescriptor.Singleton(provider => (IKeyRingProvider)ActivatorUtilities.CreateInstance(
-            provider, type, provider.GetRequiredService<ExpiringKeyManager>())));
+            provider, type, provider.GetRequiredService<ExpiringKeyManager>(), CreateRingOptions(provider))));
         services.AddHostedService(provider => ActivatorUtilities.CreateInstance<KeyRingRefresher>(
             provider, RequireClient(provider), TimeOf(provider)));
     }
+
+    // A load that may not ask for a key fails without one. KeySupplier applies the application's choice instead.
+    private static IOptions<KeyManagementOptions> CreateRingOptions(IServiceProvider provider) => Options.Create(
+        new KeyManagementOptions { NewKeyLifetime = provider.GetRequiredService<IOptions<KeyManagementOptions>>().Value.NewKeyLifetime });
 
     private static TimeProvider TimeOf(IServiceProvider provider) => provider.GetService<TimeProvider>() ?? TimeProvider.System;
 

@@ -8,7 +8,8 @@ namespace Orleans.Doozer;
 /// <remarks><see cref="IXmlRepository"/> is synchronous. Calls run on the thread pool, so that the caller's synchronization
 /// context cannot deadlock them.</remarks>
 internal sealed class KeyFiles(
-    IDoozer doozer, string directory, KeyEncryption encryption, TimeProvider time, IServiceLifecycle? orleans) : IXmlRepository
+    IDoozer doozer, string directory, KeyEncryption encryption, TimeProvider time, IServiceLifecycle? orleans)
+    : IDeletableXmlRepository
 {
     private const string Root = "/keys";
 
@@ -44,6 +45,16 @@ internal sealed class KeyFiles(
         var path = DoozerPath.Combine(directory, DoozerPath.Escape(friendlyName));
         var value = encryption.Encode(path, element);
         Task.Run(() => doozer.SetAsync(path, value, Revision.Clobber)).GetAwaiter().GetResult();
+    }
+
+    /// <summary>Deletes the chosen files in their order, so that a revocation outlives its key if a deletion fails.</summary>
+    public bool DeleteElements(Action<IReadOnlyCollection<IDeletableElement>> chooseElements)
+    {
+        var files = Read().ConvertAll(file => new DeletableFile(file.Path, file.Xml));
+        chooseElements(files);
+        var chosen = files.Where(file => file.DeletionOrder is not null).OrderBy(file => file.DeletionOrder);
+        Task.Run(() => doozer.DeleteFilesAsync(chosen.Select(file => file.Path), default)).GetAwaiter().GetResult();
+        return true;
     }
 
     private List<(string Path, XElement Xml)> Read()
@@ -119,4 +130,9 @@ internal sealed class KeyFiles(
     }
 
     private sealed record Outage(long Since, string Reason);
+
+    private sealed record DeletableFile(string Path, XElement Element) : IDeletableElement
+    {
+        public int? DeletionOrder { get; set; }
+    }
 }

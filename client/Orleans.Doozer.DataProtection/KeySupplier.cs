@@ -48,6 +48,12 @@ internal sealed class KeySupplier(IKeyManager keys, IOptions<KeyManagementOption
 
     public IKey CreateNewKey(DateTimeOffset activation, DateTimeOffset expiration)
     {
+        if (!options.Value.AutoGenerateKeys)
+        {
+            // The load uses this only if it has no valid key. The watch repeats it when another instance has stored one.
+            return new MissingKey(new("no valid key is stored, and this instance may not create one.", NextRetry));
+        }
+
         var stored = _lastRead ?? GetAllKeys();
         var preferred = stored.Where(key => key.ActivationDate <= activation + ClockSkew).MaxBy(key => key.ActivationDate);
         if (preferred is { IsRevoked: true })

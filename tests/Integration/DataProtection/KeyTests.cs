@@ -58,6 +58,21 @@ public abstract class KeyTests(SharedCluster shared)
     }
 
     [Fact]
+    public async Task DeleteKeys_OneHasExpired_DeletesItWithItsRevocation()
+    {
+        await using var instance = await StartAsync();
+        var keys = (IDeletableKeyManager)instance.Services.GetRequiredService<IKeyManager>();
+        var current = instance.Services.GetDataProtector("test").Protect("data");
+        var expired = keys.CreateNewKey(DateTimeOffset.UtcNow.AddDays(-9), DateTimeOffset.UtcNow.AddDays(-8));
+        keys.RevokeKey(expired.KeyId);
+
+        Assert.True(keys.DeleteKeys(key => key.ExpirationDate < DateTimeOffset.UtcNow));
+
+        Assert.StartsWith(KeyPath("key-"), (await shared.Client.WalkAsync(KeyPath("*")).SingleAsync()).Path, StringComparison.Ordinal);
+        Assert.Equal("data", instance.Services.GetDataProtector("test").Unprotect(current));
+    }
+
+    [Fact]
     public async Task KeyFile_CopiedFromTheFileSystem_UnprotectsOldData()
     {
         var folder = Directory.CreateTempSubdirectory();

@@ -35,12 +35,32 @@ public sealed class KeyCreationTests : IDisposable
     }
 
     [Fact]
-    public void Load_RevocationIsInTheFuture_CreatesNoKeyAndRejectsTheOldOnes()
+    public void Load_MayNotCreateAKeyAndAllAreRevoked_RejectsThemAndTakesTheNextKey()
     {
         var revoker = NewInstance();
         var old = Protector(revoker).Protect("old");
-        Keys(revoker).RevokeAllKeys(DateTimeOffset.MaxValue);
         Keys(revoker).RevokeAllKeys(DateTimeOffset.UtcNow);
+        var reader = NewInstance(builder => builder.DisableAutomaticKeyGeneration());
+
+        AssertRevoked(Protector(reader), old);
+        Assert.Throws<CryptographicException>(() => Protector(reader).Protect("new"));
+        Assert.Single(Keys(revoker).GetAllKeys());
+
+        var fresh = Protector(NewInstance()).Protect("new");
+        Assert.Equal("new", Protector(reader).Unprotect(fresh));
+    }
+
+    [Theory]
+    [InlineData("revocation-0")]
+    [InlineData("revocation-z")]
+    public void Load_RevocationIsInTheFuture_CreatesNoKeyAndRejectsTheOldOnes(string earlier)
+    {
+        var revoker = NewInstance();
+        var old = Protector(revoker).Protect("old");
+        Keys(revoker).RevokeAllKeys(DateTimeOffset.UtcNow);
+        _store.Files.TryRemove(_store.Files.Keys.Single(path => path.Contains("revocation", StringComparison.Ordinal)), out var file);
+        _store.Files[$"/keys/shop/{earlier}"] = file! with { Path = $"/keys/shop/{earlier}" };
+        Keys(revoker).RevokeAllKeys(DateTimeOffset.MaxValue);
         var writer = Protector(NewInstance());
 
         var error = Assert.Throws<CryptographicException>(() => writer.Protect("new"));
@@ -259,7 +279,7 @@ public sealed class KeyCreationTests : IDisposable
             ReadsBeforeOutage--;
             BeforeNextRead?.Invoke();
             BeforeNextRead = null;
-            return Files.Values.ToAsyncEnumerable();
+            return Files.Values.OrderBy(file => file.Path, StringComparer.Ordinal).ToAsyncEnumerable();
         }
 
         private void Store(DoozerEntry file)
