@@ -163,8 +163,8 @@ public interface IDoozer
     /// change acknowledged before this call. The call costs a write, but consumes no revision.
     /// </summary>
     /// <remarks>
-    /// If a new leader's clock is up to a minute behind, the store's time pauses until that clock catches up. With a larger
-    /// difference, the time moves back.
+    /// If the leader's clock differs by more than 2 s from those of a majority, the store uses theirs. If the clocks are set back
+    /// by up to a minute, the store's time pauses until they catch up. With a larger difference, the time moves back.
     /// </remarks>
     Task<DateTimeOffset> GetTimeAsync(CancellationToken cancellationToken = default);
 }

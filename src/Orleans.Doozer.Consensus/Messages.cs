@@ -49,6 +49,10 @@ public sealed record Promise(
     [property: Id(3)] Slot ReleasedTo,
     [property: Id(4)] bool More) : Message
 {
+    /// <summary>Gets the sender's clock in Unix milliseconds. Older nodes send 0.</summary>
+    [Id(5)]
+    public long WallMs { get; init; }
+
     /// <inheritdoc/>
     public override bool RequiresSync => true;
 }
@@ -159,6 +163,10 @@ public sealed record HeartbeatReply(
     /// <summary>Gets the last slot that this follower will decide without an announcement, once its vote is durable.</summary>
     [Id(5)]
     public Slot DecidesTo { get; init; }
+
+    /// <inheritdoc cref="Promise.WallMs"/>
+    [Id(6)]
+    public long WallMs { get; init; }
 }
 
 /// <summary>

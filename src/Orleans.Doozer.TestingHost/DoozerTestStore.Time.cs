@@ -63,7 +63,12 @@ public sealed partial class DoozerTestStore
         }
 
         // This write follows all that have an earlier time, so a write that wins a race below has the new time too.
-        await Client.GetTimeAsync(cancellationToken);
+        var advancedMs = Clock.GetUtcNow().ToUnixTimeMilliseconds();
+        while ((await Client.GetTimeAsync(cancellationToken)).ToUnixTimeMilliseconds() < advancedMs)
+        {
+            // The leader accepts a jump of its clock only when the other voters have reported theirs.
+        }
+
         await foreach (var file in Client.WalkAsync(JobFiles.StateOf("*"), cancellationToken: cancellationToken))
         {
             await Client.If(file.Path).IsAt(file.Revision).Set(file.Path, file.Value).CommitAsync(cancellationToken);

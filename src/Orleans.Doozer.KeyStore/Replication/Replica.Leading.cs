@@ -103,7 +103,7 @@ public sealed partial class Replica
             }
 
             // This comes last, so that a backlog of expired files cannot starve the leader's other commands.
-            var storeMs = StampClock.Next(_machine.TimeMs, WallMs);
+            var storeMs = StampClock.Next(_machine.TimeMs, ReadClock(nowMs, effects));
             if (_commands.OwnCount == 0 && _machine.Leases.Expiring.IsAnyDue(storeMs))
             {
                 _commands.AddOwn(_machine.Leases.Expiring.PlanDeletions(storeMs));
@@ -114,6 +114,19 @@ public sealed partial class Replica
                 SendHeartbeat(nowMs, effects);
             }
         }
+    }
+
+    /// <summary>Returns the time for a batch. If that is no longer this node's, the voters are asked for their clocks at once.</summary>
+    private long ReadClock(long nowMs, Effects effects)
+    {
+        var wallMs = Math.Clamp(WallMs, 0, StoreTime.MaxMs);
+        var timeMs = Math.Clamp(_clock.Read(wallMs, _schedule!.For(Applied.Next), nowMs), 0, StoreTime.MaxMs);
+        if (_clock.TakeDoubt(wallMs - timeMs))
+        {
+            SendHeartbeat(nowMs, effects);
+        }
+
+        return timeMs;
     }
 
     /// <summary>Plans one voter change at a time, after the previous one is applied and its voters are in force.</summary>

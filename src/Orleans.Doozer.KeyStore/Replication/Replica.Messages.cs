@@ -9,7 +9,7 @@ public sealed partial class Replica
     {
         var reply = _acceptor.Receive(prepare, effects.Writes);
         _proposer.Observe(prepare.Ballot);
-        if (reply is not Promise)
+        if (reply is not Promise promise)
         {
             return reply;
         }
@@ -27,7 +27,7 @@ public sealed partial class Replica
             _election.ExtendTimeout(_backoff.Factor, nowMs);
         }
 
-        return reply;
+        return promise with { WallMs = WallMs };
     }
 
     private Message OnAccept(NodeId from, Accept accept, long nowMs, Effects effects)
@@ -38,7 +38,7 @@ public sealed partial class Replica
             // would hide the loss. The rest of the message is ignored too, because the batch was not compared.
             return accept.Entry.Ballot < _acceptor.Promised
                 ? new Rejected(accept.Entry.Ballot, _acceptor.Promised)
-                : new HeartbeatReply(accept.Entry.Ballot, Applied, _acceptor.Log.Highest, Round: 0);
+                : new HeartbeatReply(accept.Entry.Ballot, Applied, _acceptor.Log.Highest, Round: 0) { WallMs = WallMs };
         }
 
         if (IsFarBehind(accept))
@@ -96,7 +96,7 @@ public sealed partial class Replica
             ApplyDecided(nowMs, effects);
         }
 
-        return new HeartbeatReply(ballot, Applied, _acceptor.Log.Highest, Round: 0);
+        return new HeartbeatReply(ballot, Applied, _acceptor.Log.Highest, Round: 0) { WallMs = WallMs };
     }
 
     private Message OnHeartbeat(NodeId from, Heartbeat heartbeat, long nowMs, Effects effects)
@@ -131,6 +131,7 @@ public sealed partial class Replica
         return new HeartbeatReply(heartbeat.Ballot, Applied, _acceptor.Log.Highest, heartbeat.Round)
         {
             HasWatches = HasWatches,
+            WallMs = WallMs,
             DecidesTo = _early.DecidesTo(heartbeat.Ballot),
         };
     }
@@ -228,6 +229,7 @@ public sealed partial class Replica
         switch (message)
         {
             case Promise promise when _schedule is not null:
+                _clock.OnReport(from, promise.WallMs, nowMs);
                 OnPromise(from, promise, nowMs, effects);
                 break;
             case Accepted own when from == _self && own.Ballot.Node != _self && _machine is not null:
@@ -251,6 +253,7 @@ public sealed partial class Replica
                 break;
             case HeartbeatReply reply when IsLeading && reply.Ballot == _proposer.Ballot:
                 _leadership.OnReply(from, nowMs);
+                _clock.OnReport(from, reply.WallMs, nowMs);
                 _backoff.OnHeartbeat(hasUndecidedSlots: _proposer.InFlight > 0);
                 _leases.OnConfirmed(from, reply.Round);
                 _reporter.OnReply(from, reply);

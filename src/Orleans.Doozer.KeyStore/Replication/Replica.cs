@@ -43,6 +43,7 @@ public sealed partial class Replica
     private readonly LeaseManager _leases;
     private readonly ReconfigurationBarrier _barrier;
     private readonly LeadershipTransfer _transfer;
+    private readonly MajorityClock _clock;
     private readonly Learner _learner;
     private readonly VoteReporter _reporter;
     private readonly EarlyDecisions _early;
@@ -82,6 +83,7 @@ public sealed partial class Replica
         _leases = new LeaseManager(self);
         _barrier = new ReconfigurationBarrier(options.Times);
         _transfer = new LeadershipTransfer(options.Times);
+        _clock = new MajorityClock(self);
         _learner = new Learner(Slot.Zero);
         Flow = new FlowControl(self, options);
         _reporter = new VoteReporter(self, Flow);
@@ -273,6 +275,7 @@ public sealed partial class Replica
             return;
         }
 
+        _clock.OnStoreTime(_machine?.TimeMs ?? 0, nowMs);
         while (CanLead && _proposer.CanPropose(_schedule, Applied) && TryPassBarrier(nowMs, effects))
         {
             if (Disk.IsBacklogged)
@@ -289,7 +292,7 @@ public sealed partial class Replica
             else if (_commands.Waiting > 0 && !_transfer.IsActive && IsBatchDue(nowMs, effects))
             {
                 var waiting = _commands.Waiting;
-                var batch = _commands.TakeBatch(_proposer.Next, Math.Clamp(WallMs, 0, StoreTime.MaxMs));
+                var batch = _commands.TakeBatch(_proposer.Next, ReadClock(nowMs, effects));
                 _pacer.OnProposed(_proposer.Next, waiting - _commands.Waiting, nowMs, batch.Length);
                 if (_commands.Taken is { } commands)
                 {

@@ -3,7 +3,7 @@ using System.ComponentModel;
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
-/// The store's clock. The leader puts its wall clock into each batch (<see cref="BatchCodec"/>), and all nodes derive the same
+/// The store's clock. The leader puts a time into each batch (<see cref="MajorityClock"/>), and all nodes derive the same
 /// time from it. If a new leader's clock is slightly behind, the time holds until that clock catches up, so that changes keep
 /// their order. A large step back is accepted as the correction of a clock that was far ahead; otherwise the time would stay
 /// frozen for that long.

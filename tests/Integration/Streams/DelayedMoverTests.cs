@@ -46,7 +46,8 @@ public sealed class DelayedMoverTests : IsolatedStoreTest
     [Fact]
     public async Task Schedule_SiloIsNotTheCleanerAndTheStoresClockJumps_MovesTheBatchAfterFewRequests()
     {
-        await AppendAsync(Store.Clock.GetUtcNow().AddDays(30), count: 1, bytes: 1);
+        var later = Store.Clock.GetUtcNow().AddDays(30);
+        await AppendAsync(later, count: 1, bytes: 1);
         var client = CountingClient.Of(Store.Client);
         var counts = (CountingClient)client;
         var time = new FakeTimeProvider();
@@ -61,7 +62,27 @@ public sealed class DelayedMoverTests : IsolatedStoreTest
 
         // Unlike AdvanceTimeAsync, this does not notify the silos.
         Store.Replicas.Clock.Advance(TimeSpan.FromDays(31));
+        await Wait.UntilAsync(async () => await Store.Client.GetTimeAsync() > later.AddDays(1), "a majority has reported the jump");
         time.Advance(TimeSpan.FromMinutes(5));
+
+        await Wait.UntilAsync(async () => (await Store.Client.StatAsync(Batches.Queue)).Length == 1, "the batch is queued");
+        await stopping.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => schedule);
+    }
+
+    [Fact]
+    public async Task Schedule_AnEarlierBatchArrives_MovesItAfterTheShortestPause()
+    {
+        await AppendAsync(Store.Clock.GetUtcNow().AddDays(30), count: 1, bytes: 1);
+        var client = CountingClient.Of(Store.Client);
+        var time = new FakeTimeProvider();
+        using var stopping = new CancellationTokenSource();
+        var schedule = new DelayedSchedule(client, Files, time, isCleaner: () => true).RunAsync(stopping.Token);
+        await Wait.UntilAsync(() => ((CountingClient)client).Watches == 1, "the silo waits");
+        time.Advance(TimeSpan.FromMilliseconds(100));
+
+        // No timer fires from here on, so only the watch can start the next pass.
+        await AppendAsync(Store.Clock.GetUtcNow().AddSeconds(-1), count: 1, bytes: 1);
 
         await Wait.UntilAsync(async () => (await Store.Client.StatAsync(Batches.Queue)).Length == 1, "the batch is queued");
         await stopping.CancelAsync();

@@ -4,13 +4,18 @@ using Orleans.Doozer.KeyStore;
 namespace Orleans.Doozer.Simulation;
 
 /// <summary>
-/// Checks batch timestamps: a leader stamps its proposals with its own clock, and timestamps are monotonic unless a clock was
-/// corrected.
+/// Checks batch timestamps: they are right if all clocks are, one wrong clock cannot move them ahead, and they are monotonic unless
+/// a clock was corrected.
 /// </summary>
 internal sealed class Stamps
 {
     private const long MinuteMs = 60_000;
+
+    // Without an agreement, the time continues at the rate of the leader's monotonic clock, which drifts.
+    private const long DriftMs = 20_000;
+
     private readonly HashSet<(Slot, long)> _proposed = [];
+    private long _unconfirmedMs;
 
     /// <summary>The time of the last batch that was applied.</summary>
     public long NowMs { get; private set; }
@@ -19,9 +24,25 @@ internal sealed class Stamps
     public void Proposed(SimNode node, AcceptedEntry entry)
     {
         var timeMs = BatchCodec.TimeOf(entry.Batch);
-        SimFailure.Require(
-            timeMs == 0 || !_proposed.Add((entry.Slot, timeMs)) || node.HasShown(timeMs),
-            "time", $"node {node.Index} stamps slot {entry.Slot} with {timeMs}, which its clock did not show");
+        if (timeMs == 0 || !_proposed.Add((entry.Slot, timeMs)))
+        {
+            return;
+        }
+
+        // Nobody can contradict the only voter, or the first time of a store.
+        var aheadMs = timeMs - node.TrueMs;
+        if (node.Replica is { Voters.Voters.Count: 1 } or { Machine.TimeMs: 0 } || NowMs == 0)
+        {
+            _unconfirmedMs = Math.Max(_unconfirmedMs, aheadMs);
+        }
+
+        var isPlausible = node.WrongClocks switch
+        {
+            0 => Math.Abs(aheadMs) <= 2 * MajorityClock.ToleranceMs,
+            1 => aheadMs <= _unconfirmedMs + DriftMs,
+            _ => true,
+        };
+        SimFailure.Require(isPlausible, "time", $"node {node.Index} stamps slot {entry.Slot} with an error of {aheadMs} ms");
     }
 
     /// <summary>Records the next decided batch.</summary>

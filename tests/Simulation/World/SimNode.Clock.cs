@@ -8,13 +8,20 @@ internal sealed partial class SimNode
     private const long Start2027Ms = 1_798_761_600_000;
     private const long DayMs = 86_400_000;
     private readonly DeterministicRandom _leaps;
-    private readonly List<long> _shown = [];
     private long _wallOffsetMs;
     private long _nextLeapUs;
     private long _wallAtStartMs;
 
-    /// <summary>Returns whether the clock showed this time during the current step.</summary>
-    public bool HasShown(long wallMs) => _shown.Contains(wallMs);
+    /// <summary>Gets the time that a right clock shows.</summary>
+    public long TrueMs => Start2027Ms + (_world.Queue.NowUs / 1000);
+
+    /// <summary>Gets how many clocks of this run can be wrong: none, one, or in half of the runs all.</summary>
+    public int WrongClocks => (_world.Seed % 4) switch
+    {
+        0 => 0,
+        2 => 1,
+        _ => int.MaxValue,
+    };
 
     public long WallMs
     {
@@ -26,13 +33,10 @@ internal sealed partial class SimNode
                 _nextLeapUs += _leaps.Between(100_000, 4_000_000);
             }
 
-            return Start2027Ms + (_world.Queue.NowUs / 1000) + _wallOffsetMs;
+            return TrueMs + (Index < WrongClocks ? _wallOffsetMs : 0);
         }
     }
 
-    private void ReadClock()
-    {
-        _shown.Add(WallMs);
-        Replica!.WallMs = _world.InjectedBug == InjectedBug.ClockReadOnlyAtStartup ? _wallAtStartMs : _shown[^1];
-    }
+    private void ReadClock() =>
+        Replica!.WallMs = _world.InjectedBug == InjectedBug.ClockReadOnlyAtStartup ? _wallAtStartMs : WallMs;
 }

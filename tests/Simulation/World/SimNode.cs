@@ -447,7 +447,6 @@ internal sealed partial class SimNode
             try
             {
                 _driver!.Finish(NowMs);
-                _shown.Clear();
                 CompleteForwarded();
                 DeliverToWatches();
                 MoveOldValues();

@@ -63,7 +63,8 @@ internal sealed class Expirer
             return false;
         }
 
-        var storeMs = StampClock.Next(leader.Replica!.Machine!.TimeMs, leader.WallMs);
+        // The leader's time is at least that of the slowest clock.
+        var storeMs = StampClock.Next(leader.Replica!.Machine!.TimeMs, _world.Nodes.Min(node => node.WallMs));
         return _world.Checker.Model.Files.Below(Directory)
             .Any(file => !file.Value.Lease.IsNone && Expiry.TimeOf(file.Value.Lease) <= storeMs);
     }
