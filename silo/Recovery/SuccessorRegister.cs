@@ -73,7 +73,8 @@ internal sealed class SuccessorRegister(SiloSettings settings, ReplacedCluster? 
         // The register of embedded silos has an ID and a name of its own. Its ID must succeed the old one to fence old silos.
         var old = settings.Embedded is null ? null : replaced?.Register;
         var id = old is null ? cluster : ClusterIncarnation.Parse(old.ClusterId).Recover(cluster.Epoch);
-        var votes = RegisterVotes.Bootstrap(self, id.Text, old?.ClusterName ?? settings.ClusterName);
+        var version = Math.Max(MembershipVersions.LowestAt(cluster.Epoch), replaced?.Register?.Accepted?.TableVersion ?? 0);
+        var votes = RegisterVotes.Bootstrap(self, id.Text, old?.ClusterName ?? settings.ClusterName, version);
 
         // Without these rows, an empty silo that opens its stores before this one would create them again, empty.
         var state = votes.Accepted!;

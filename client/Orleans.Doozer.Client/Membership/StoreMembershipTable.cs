@@ -125,14 +125,22 @@ internal sealed class StoreMembershipTable(IDoozer doozer, IOptions<ClusterOptio
         MembershipEntry entry, Revision expected, TableVersion next, CancellationToken cancellationToken)
     {
         BackgroundWork.Enter();
+        var version = next.Version;
+        if (expected == Revision.Missing)
+        {
+            // All silos join again after a restore or a recovery.
+            var revision = await doozer.RevisionAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
+            version = Math.Max(version, MembershipVersions.LowestAt(revision.Value));
+        }
+
         var silo = _files.Silo(entry.SiloAddress);
         var written = await doozer.If(_files.Version).IsAt(MembershipFiles.ParseEtag(next.VersionEtag)).If(silo).IsAt(expected)
             .Set(silo, JsonSerializer.SerializeToUtf8Bytes(SiloRecord.Of(entry), SiloRecordJson.Default.SiloRecord))
-            .Set(_files.Version, Encoding.UTF8.GetBytes(next.Version.ToString(CultureInfo.InvariantCulture)))
+            .Set(_files.Version, Encoding.UTF8.GetBytes(version.ToString(CultureInfo.InvariantCulture)))
             .CommitAsync(cancellationToken).ConfigureAwait(false);
         if (written.Succeeded)
         {
-            monitor?.RecordWrite(entry, next.Version);
+            monitor?.RecordWrite(entry, version);
         }
 
         return written.Succeeded;

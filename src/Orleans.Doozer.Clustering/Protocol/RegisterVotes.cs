@@ -27,10 +27,13 @@ public sealed record RegisterVotes(
     /// Creates the votes that bootstrap a cluster. The bootstrap node is the only acceptor, so its value is decided without a
     /// round.
     /// </summary>
-    public static RegisterVotes Bootstrap(RegisterPeer first, string clusterId, string clusterName)
+    /// <remarks>
+    /// A successor starts its table at a higher version. Peers accept that only with as many changes and rounds as it would take.
+    /// </remarks>
+    public static RegisterVotes Bootstrap(RegisterPeer first, string clusterId, string clusterName, int tableVersion = 0)
     {
-        var ballot = Ballot.Zero.NextFor(first.Node);
-        var state = RegisterState.Genesis(first);
+        var ballot = (Ballot.Zero with { Round = tableVersion }).NextFor(first.Node);
+        var state = RegisterState.Genesis(first) with { Number = tableVersion, TableVersion = tableVersion };
         return new RegisterVotes(
             first.Node, clusterId, clusterName, ballot, ballot, state, state.Acceptors, state.AcceptorsVersion);
     }
