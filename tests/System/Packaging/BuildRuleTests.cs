@@ -69,6 +69,34 @@ public sealed class BuildRuleTests : IDisposable
         var logger = new Logger<OrleansVersionCheck>(log);
         var referenced = Version.Parse(string.Join('.', new OrleansVersionCheck(logger).Running!.Split('.')[..2]));
         var version = $"{referenced.Major}.{referenced.Minor + minorsAhead}.9";
+
+        var build = await BuildWithOrleansAsync(version, package, isAllowed);
+        new OrleansVersionCheck(logger) { Running = version }.ValidateConfiguration();
+
+        Assert.True(build.ExitCode == (severity == "error" ? 1 : 0), build.Output);
+        Assert.Equal(severity is not null, build.Output.Contains("DOOZER003", StringComparison.Ordinal));
+        Assert.Equal(severity == "error", build.Output.Contains("DoozerAllowMixedOrleans", StringComparison.Ordinal));
+        Assert.Equal(severity is not null, log.Of(typeof(OrleansVersionCheck).FullName!).Any());
+    }
+
+    [Theory]
+    [InlineData("11.0.0-preview.1", false)]
+    [InlineData("11.0.0", true)]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task Orleans_NextMajorVersion_FailsTheBuildEvenWithoutStreams(string version, bool isAllowed)
+    {
+        var build = await BuildWithOrleansAsync(version, "Client", isAllowed);
+
+        Assert.Equal(1, build.ExitCode);
+        Assert.Contains("could not start. Use Orleans 10.4", build.Output, StringComparison.Ordinal);
+    }
+
+    // The CI scripts set the variable Lint, which a user's build does not have.
+    private static Task<ProgramResult> RunDotnetAsync(params string[] arguments) =>
+        Programs.RunAsync("dotnet", arguments, environment: new Dictionary<string, string> { ["Lint"] = "" }, seconds: 180);
+
+    private Task<ProgramResult> BuildWithOrleansAsync(string version, string package, bool isAllowed)
+    {
         var project = Write("application.proj", $"""
             <Project>
               <Import Project="{Path.Combine(Programs.Root, "src/RequireOneVersion.targets")}" />
@@ -80,20 +108,9 @@ public sealed class BuildRuleTests : IDisposable
               <Target Name="CoreCompile" />
             </Project>
             """);
-
-        var build = await RunDotnetAsync(
+        return RunDotnetAsync(
             "msbuild", project, "-t:CoreCompile", "-warnaserror", "-terminalLogger:on", "-p:MSBuildWarningsNotAsErrors=NU1903");
-        new OrleansVersionCheck(logger) { Running = version }.ValidateConfiguration();
-
-        Assert.True(build.ExitCode == (severity == "error" ? 1 : 0), build.Output);
-        Assert.Equal(severity is not null, build.Output.Contains("DOOZER003", StringComparison.Ordinal));
-        Assert.Equal(severity == "error", build.Output.Contains("DoozerAllowMixedOrleans", StringComparison.Ordinal));
-        Assert.Equal(severity is not null, log.Of(typeof(OrleansVersionCheck).FullName!).Any());
     }
-
-    // The CI scripts set the variable Lint, which a user's build does not have.
-    private static Task<ProgramResult> RunDotnetAsync(params string[] arguments) =>
-        Programs.RunAsync("dotnet", arguments, environment: new Dictionary<string, string> { ["Lint"] = "" }, seconds: 180);
 
     private string Write(string name, string text)
     {
