@@ -4,7 +4,7 @@
 #
 # VERSION and REVISION are optional. Both programs print them with -v.
 
-FROM mcr.microsoft.com/dotnet/sdk:11.0.100-resolute AS build
+FROM mcr.microsoft.com/dotnet/sdk:11.0-resolute AS build
 # Both programs are compiled ahead of time, which needs a linker and the zlib headers.
 RUN apt-get update \
     && apt-get install -y --no-install-recommends clang zlib1g-dev \

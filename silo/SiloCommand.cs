@@ -45,7 +45,7 @@ internal static class SiloCommand
 
         if (SiloCommandLine.WantsVersion(result))
         {
-            Console.WriteLine($"doozerd {BuildName.Text}");
+            Console.WriteLine($"doozerd {BuildName.Text} on .NET {Environment.Version}");
             return 0;
         }
 

@@ -1,9 +1,9 @@
 name: Install the .NET SDK
-description: Installs one SDK. The default is the one that the images use.
+description: Installs the newest SDK of .NET 11. The native programs contain its runtime, so they need its security fixes.
 inputs:
   version:
     description: The version of the SDK.
-    default: 11.0.100
+    default: 11.0.x
 runs:
   using: composite
   steps:

@@ -2,7 +2,7 @@
 #
 #   docker build -f client/Samples/EmbeddedSilo/Dockerfile -t orders:local .
 
-FROM mcr.microsoft.com/dotnet/sdk:11.0.100-resolute AS build
+FROM mcr.microsoft.com/dotnet/sdk:11.0-resolute AS build
 WORKDIR /source
 COPY . .
 # ReadyToRun shortens the start, during which a restarted storage silo does not vote.

@@ -173,6 +173,10 @@ public sealed class CommandTests(SharedNode shared)
         Assert.Contains("doozerd", result.Output, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Doozerd_Version_NamesThePatchOfItsRuntime() =>
+        Assert.Matches(@" on \.NET 11\.0\.\d+\r?\n$", (await Programs.RunAsync(Programs.Doozerd, ["-v"])).Output);
+
     private static Task<ProgramResult> DoozerAsync(string uri, string input, params string[] arguments) =>
         Programs.RunAsync(Programs.Doozer, arguments, input, uri);
 }

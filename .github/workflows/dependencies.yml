@@ -1,5 +1,5 @@
-# Tries the newest .NET 11 SDK and the newest Orleans 10. No other workflow depends on this one, so a failure blocks nothing.
-name: Newest SDK
+# Reports outdated pins, and tries newer versions of Orleans. No other workflow depends on this one, so a failure blocks nothing.
+name: Dependencies
 on:
   schedule:
     - cron: "43 3 * * 3"
@@ -7,20 +7,23 @@ on:
 permissions:
   contents: read
 jobs:
-  try:
+  pins:
     runs-on: ubuntu-24.04
-    timeout-minutes: 45
+    timeout-minutes: 15
     steps:
       - uses: actions/checkout@v5
       - uses: ./.github/actions/sdk
-        with:
-          version: 11.0.x
-      - run: dotnet test Orleans.Doozer.sln -c Release
+      - run: .ci/pins
   orleans:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        # The second includes previews and the next major version.
+        version: ["10.*", "*-*"]
     env:
-      NEWEST: -p:OrleansVersion=10.* -p:CentralPackageFloatingVersionsEnabled=true
+      NEWEST: -p:OrleansVersion=${{ matrix.version }} -p:CentralPackageFloatingVersionsEnabled=true
     steps:
       - uses: actions/checkout@v5
       - uses: ./.github/actions/sdk
