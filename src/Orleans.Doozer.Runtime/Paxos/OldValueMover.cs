@@ -72,6 +72,14 @@ internal sealed partial class OldValueMover : IAsyncDisposable
         }
     }
 
+    /// <summary>Returns the most bytes that the files may have. All stores of the node share a part of the disk's room.</summary>
+    public long BudgetAt(long roomBytes)
+    {
+        var stores = Math.Max(1, _services.Options.Stores.Count);
+        var historyBytes = Math.Min(_host.StateOptions.HistoryBytes, ValueArchive.MaxBudgetBytes / 2);
+        return Math.Min(2 * historyBytes, roomBytes / RoomDivisor / stores);
+    }
+
     /// <summary>Keeps all files open for a reader that outlasts the history, until the result is disposed or abandoned.</summary>
     public Retention Retain()
     {
@@ -196,10 +204,7 @@ internal sealed partial class OldValueMover : IAsyncDisposable
 
         if (progress.History is { } history && _services.Time.GetTimestamp() >= Volatile.Read(ref _pausedUntil))
         {
-            var stores = Math.Max(1, _services.Options.Stores.Count);
-            var historyBytes = Math.Min(_host.StateOptions.HistoryBytes, ValueArchive.MaxBudgetBytes / 2);
-            var budget = Math.Min(2 * historyBytes, space.RoomBytes / RoomDivisor / stores);
-            _archive.Move(history, progress.LogBytes - RecentLogBytes, budget);
+            _archive.Move(history, progress.LogBytes - RecentLogBytes, BudgetAt(space.RoomBytes));
             _archive.Gather(history);
         }
     }

@@ -129,6 +129,16 @@ public sealed class OldValueTests : IAsyncLifetime
         Assert.Equal(ValueOf(Writes), (await Client.GetAsync(PathOf(0)))!.Text);
     }
 
+    [Fact]
+    public async Task Budgets_SeveralStoresAndLittleRoom_TotalASixteenthOfIt()
+    {
+        const long RoomBytes = 64 << 20;
+        var services = _cluster.GetService<ReplicaServices>(0) with { Options = new() { Stores = { "a", "b", "c" } } };
+        await using var mover = new OldValueMover(Host, services);
+
+        Assert.Equal(RoomBytes / 16, services.Options.Stores.Count * mover.BudgetAt(RoomBytes));
+    }
+
     private static string PathOf(int write) => $"/old/{write % Files}";
 
     private static string ValueOf(int write) => $"{Marker}{write}".PadRight(64 << 10, '.');

@@ -20,7 +20,10 @@ internal sealed class UnusedBytes(SafeFileHandle file, string path, int pageByte
     private const byte TableInterior = 5;
     private const byte IndexLeaf = 10;
     private const byte TableLeaf = 13;
+    private const int PageSizeOffset = 16;
+    private const int ReservedBytesOffset = 20;
     private const int FirstTrunkOffset = 32;
+    private const int AutoVacuumOffset = 52;
     private const int LinkBytes = 4;
 
     // An overflow page starts with a page number. Below this limit, its first byte cannot be mistaken for a page type.
@@ -37,6 +40,7 @@ internal sealed class UnusedBytes(SafeFileHandle file, string path, int pageByte
     public bool Zero(long first, int count)
     {
         Require(_pageCount < MaxPages, _pageCount);
+        RequireKnownLayout();
         var end = Math.Min(first + count, _pageCount + 1);
         var (trunks, leaves) = ZeroTrunks(first, end);
         for (var number = first; number < end; number++)
@@ -71,6 +75,18 @@ internal sealed class UnusedBytes(SafeFileHandle file, string path, int pageByte
     private static long UInt32At(byte[] page, int offset) => BinaryPrimitives.ReadUInt32BigEndian(page.AsSpan(offset));
 
     private static int UInt16At(byte[] page, int offset) => BinaryPrimitives.ReadUInt16BigEndian(page.AsSpan(offset));
+
+    // Reserved bytes would shorten each page, and the pointer maps of auto-vacuum could be mistaken for B-tree pages.
+    private void RequireKnownLayout()
+    {
+        Read(1, _page);
+        var hasPageSize = UInt16At(_page, PageSizeOffset) == pageBytes;
+        if (!hasPageSize || _page[ReservedBytesOffset] != 0 || UInt32At(_page, AutoVacuumOffset) != 0)
+        {
+            throw new SqliteException(
+                "purged data cannot be erased, because another program has changed the file's page layout", raw.SQLITE_CORRUPT);
+        }
+    }
 
     /// <summary>Zeroes the ends of the pages that list the free ones. Returns them, and the free pages within a range.</summary>
     private (HashSet<long> Trunks, HashSet<long> Leaves) ZeroTrunks(long first, long end)

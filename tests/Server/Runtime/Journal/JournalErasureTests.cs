@@ -159,6 +159,32 @@ public sealed class JournalErasureTests : IDisposable
         Assert.Equal(0, _erasures.CurrentCount);
     }
 
+    [Theory]
+    [InlineData(16, "another page size")]
+    [InlineData(20, "reserved bytes")]
+    [InlineData(55, "auto-vacuum")]
+    public async Task Zero_HeaderHasAnotherLayout_WritesNothing(int offset, string layout)
+    {
+        await using (var open = Open())
+        {
+            await open.Journal.AppendAsync(Purged, Accept(1, batch: Fill(Secret, 50_000)), Decided(1));
+            await open.Journal.AppendAsync(Purged, Truncate(1));
+        }
+
+        var path = Path.Combine(_directory.Path, JournalDatabase.FileName);
+        var bytes = await File.ReadAllBytesAsync(path);
+        bytes[offset] = 8;
+        await File.WriteAllBytesAsync(path, bytes);
+
+        using (var file = UnlockedFile.OpenReadWrite(path))
+        {
+            Assert.Throws<SqliteException>(() => new UnusedBytes(file, path, pageBytes: 4096).Zero(first: 2, count: 1000));
+        }
+
+        var after = await File.ReadAllBytesAsync(path);
+        Assert.True(bytes.SequenceEqual(after), $"a file with {layout} was written");
+    }
+
     private static byte[] Fill(string text, int length) =>
         Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat(text, length / text.Length + 1)))[..length];
 
