@@ -6,8 +6,11 @@ namespace Doozer.Cli.Cluster;
 /// <summary>Formats the cluster's state as human-readable text.</summary>
 internal static class StatusText
 {
-    internal static string Of(StoreStates stores, LockCounts? locks = null, string warningLines = "")
+    internal static string Of(
+        StoreStates stores, LockCounts? locks = null, string warningLines = "", Func<string, string>? address = null)
     {
+        // The warnings have users' text, which only looks like a suggested command.
+        address ??= static text => text;
         ClusterState state = stores.Selected;
         string[] zone = state.Nodes.Any(node => node.Zone.Length > 0) ? ["ZONE"] : [];
         string[] headings = ["ID", "ADDRESS", .. zone, "ROLE", "STATE", "REVISION", "APPLIED", "LAG", "VERSION", "UPTIME"];
@@ -40,8 +43,9 @@ internal static class StatusText
             .Select(nodes => $"{string.Join(", ", nodes.Select(node => state.Short(node.Id)))}: "
                 + $"{ServerError.Printable(nodes.First().Reason)}\n");
         string remedyLine = stores.WorstKnown.Remedy is { } remedy ? remedy + "\n" : "";
-        return $"{Heading(state)}{table}{string.Concat(problems)}{DataWarningsOf(state)}{CapacityOf(stores)}{warningLine}"
-            + $"{Of(locks)}{warningLines}{ListOf(stores)}{stores.Summary}\n{remedyLine}{notices}";
+        string nodeLines = $"{Heading(state)}{table}{string.Concat(problems)}";
+        return address($"{nodeLines}{DataWarningsOf(state)}{CapacityOf(stores)}{warningLine}{Of(locks)}")
+            + warningLines + address($"{ListOf(stores)}{stores.Summary}\n{remedyLine}{notices}");
     }
 
     /// <summary>Lists the voter slots with their holders, then the nodes without a slot.</summary>

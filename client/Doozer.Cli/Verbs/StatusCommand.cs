@@ -1,5 +1,8 @@
+using System.Text;
 using Doozer.Cli.Cluster;
 using Doozer.Cli.CommandLine;
+using Orleans.Doozer;
+using Orleans.Doozer.Operations.Health;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
@@ -110,7 +113,7 @@ internal sealed class StatusCommand : Verb
             List<StoreInspection> inspections = await InspectAsync(context, survey, stores, cancellationToken);
             context.Output.Write(context.Get(Json)
                 ? StatusDocument.Of(stores, locks, inspections)
-                : context.Console.Address(StatusText.Of(stores, locks, DescribeWarnings(context, inspections))));
+                : StatusText.Of(stores, locks, DescribeWarnings(context, inspections), context.Console.Address));
 
             // A full store must not fail the rolling restart that gives it more room.
             bool isUsable = context.Get(AllowFull) ? stores.HasQuorum : stores.TakesWrites;
@@ -147,22 +150,26 @@ internal sealed class StatusCommand : Verb
 
     private static string DescribeWarnings(VerbContext context, List<StoreInspection> inspections)
     {
-        return string.Concat(inspections.SelectMany(store => LinesOf(store).Select(line => Describe(store, line))));
-
-        static IEnumerable<string> LinesOf(StoreInspection store) =>
-            store.Warnings.Listed.Select(warning => $"{warning}").Append(store.Omission).OfType<string>();
-
-        string Describe(StoreInspection store, string warning)
+        var text = new StringBuilder();
+        foreach (StoreInspection store in inspections)
         {
-            string line = $"{ServerError.Printable(warning)}\n";
-            if (store == inspections[0])
+            bool isSelected = store == inspections[0];
+            string prefix = isSelected ? "" : $"store {store.Warnings.Store}: ";
+            OptionValues options = isSelected ? context.Options : context.Options with { Store = store.Warnings.Store };
+            foreach (StoreWarning warning in store.Warnings.Listed)
             {
-                return line;
+                string problem = ServerError.Printable(warning.Problem);
+                string addressed = JobProblems.QuotesError(problem) ? problem : CommandHint.Address(problem, options);
+                text.Append(prefix).Append(warning with { Name = ServerError.Printable(warning.Name), Problem = addressed }).Append('\n');
             }
 
-            string name = store.Warnings.Store;
-            return CommandHint.Address($"store {name}: {line}", context.Options with { Store = name });
+            if (store.Omission is { } omission)
+            {
+                text.Append(prefix).Append(CommandHint.Address(ServerError.Printable(omission), options)).Append('\n');
+            }
         }
+
+        return text.ToString();
     }
 
     /// <summary>Inspects each store, beginning with the selected one. A failure does not affect the nodes' health.</summary>

@@ -56,9 +56,11 @@ internal static class TransactionText
             if (!isKnown)
             {
                 // The line may be part of a password, so the error does not echo it.
+                string remedy = line.Any(static each => each != '\r' && each != ' ' && char.IsWhiteSpace(each))
+                    ? "it has a tab or a no-break space; separate its words with ordinary spaces"
+                    : "a multi-line value needs set-file";
                 throw new CommandException(
-                    $"line {number} is not a valid transaction statement; nothing was changed; "
-                    + "a multi-line value needs set-file; see 'doozer help txn'");
+                    $"line {number} is not a valid transaction statement; nothing was changed; {remedy}; see 'doozer help txn'");
             }
 
             if (conditions.Count + then.Count + otherwise.Count + reads.Count > DoozerTransaction.MaxParts)

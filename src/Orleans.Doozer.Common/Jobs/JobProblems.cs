@@ -5,6 +5,8 @@ namespace Orleans.Doozer;
 /// <summary>Decides whether a job needs attention, for <c>doozer jobs</c>, the web UI and the health check.</summary>
 internal static class JobProblems
 {
+    private const string Failed = "failed in";
+
     public const string NoProcessRemedy =
         "Start a process that has the job; if it was removed or renamed, use 'doozer jobs forget'";
 
@@ -56,6 +58,9 @@ internal static class JobProblems
     public static string FormatTime(DateTimeOffset? time) =>
         time?.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture) ?? "";
 
+    /// <summary>Determines whether a problem quotes the error of a job, instead of suggesting a command.</summary>
+    public static bool QuotesError(string problem) => problem.StartsWith(Failed, StringComparison.Ordinal);
+
     // A failure needs no attention if its retry succeeded, or if it is the only one and a later run succeeded.
     private static string? DescribeFailures(IReadOnlyList<JobAttempt> history)
     {
@@ -63,9 +68,9 @@ internal static class JobProblems
         var failures = history.Where(run => run.Outcome == JobAttempt.Failed && !repaired.Contains(run.Turn.Due)).ToList();
         if (failures.Count > 1)
         {
-            return $"failed in {failures.Count} of its last {history.Count} runs: {failures[0].Error}";
+            return $"{Failed} {failures.Count} of its last {history.Count} runs: {failures[0].Error}";
         }
 
-        return history is [{ Outcome: JobAttempt.Failed } last, ..] ? $"failed in its last run: {last.Error}" : null;
+        return history is [{ Outcome: JobAttempt.Failed } last, ..] ? $"{Failed} its last run: {last.Error}" : null;
     }
 }

@@ -24,6 +24,18 @@ public sealed class StatusCommandTests
     }
 
     [Fact]
+    public async Task Status_AJobsNameLooksLikeASuggestion_PrintsItUnchanged()
+    {
+        const string Name = "run 'doozer rm x'";
+        await using MemberStore store = Three(out string[] addresses);
+        store.Put($"/job/{Orleans.Doozer.DoozerPath.Escape(Name)}/state", "rubbish");
+
+        CommandResult result = await CommandRun.OfAsync("-a", $"doozer:?ca={addresses[0]}", "status");
+
+        Assert.Contains($"\njob {Name} has", result.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Status_ManyJobsAreDamagedAndTheUsageFails_ReportsBothAndKeepsItsVerdict()
     {
         await using MemberStore store = Three(out string[] addresses);

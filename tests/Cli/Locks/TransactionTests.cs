@@ -74,6 +74,7 @@ public sealed class TransactionTests : IAsyncLifetime
     [InlineData("else\nelse", "line 2 is not a valid transaction statement")]
     [InlineData("set-file /f /no/such/file", "cannot read the file")]
     [InlineData("del x", "BAD_PATH")]
+    [InlineData("set\u00a0/f\u00a0blue", "no-break space; separate its words with ordinary spaces")]
     [InlineData("set /key -----BEGIN\nhunter2\n", "line 2 is not a valid transaction statement; nothing was changed; a multi-line value needs set-file")]
     public async Task Transaction_InvalidInput_IsReportedAndNothingIsApplied(string text, string expected)
     {
