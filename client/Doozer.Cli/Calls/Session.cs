@@ -35,6 +35,8 @@ internal sealed class Session : IDisposable
         Channel = new(this, console);
     }
 
+    internal TimeProvider Time => console.Time;
+
     internal CommandConnection Connection { get; }
 
     internal QuorumCheck Quorum { get; }

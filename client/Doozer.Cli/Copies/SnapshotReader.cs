@@ -24,30 +24,8 @@ internal sealed class SnapshotReader(Session session, string glob, long revision
     internal bool IsCopy { get; init; }
 
     /// <summary>Streams the chunks. Their concatenation is a backup file.</summary>
-    internal async IAsyncEnumerable<ByteString> ReadChunksAsync([EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        ulong checksum = 0;
-        long at = revision;
-        bool isLast = false;
-        for (int number = 0; !isLast; number++)
-        {
-            Response response = await FetchChunkAsync(number, at, cancellationToken);
-            at = response.Rev;
-            if (ChunkFrame.Check(response.Value.Span, number, checksum, out checksum, out isLast) is { } problem)
-            {
-                throw new CommandException(
-                    $"chunk {number} of the snapshot {problem}; run the command again, with another node if that does not help");
-            }
-
-            if (number == 0)
-            {
-                int start = ChunkFrame.HeaderBytes;
-                Header = SnapshotHeader.Parser.ParseFrom(ReadRecord(response.Value.Span, ref start));
-            }
-
-            yield return response.Value;
-        }
-    }
+    internal IAsyncEnumerable<ByteString> ReadChunksAsync(CancellationToken cancellationToken) =>
+        ReadAhead.DuringPausesAsync(FetchChunksAsync(CancellationToken.None), session.Time, cancellationToken);
 
     /// <summary>Streams the files. The entries of each directory are in byte order of their names.</summary>
     internal async IAsyncEnumerable<SnapshotFile> ReadFilesAsync([EnumeratorCancellation] CancellationToken cancellationToken)
@@ -70,6 +48,31 @@ internal sealed class SnapshotReader(Session session, string glob, long revision
             }
 
             rest = rest[start..];
+        }
+    }
+
+    private async IAsyncEnumerable<ByteString> FetchChunksAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        ulong checksum = 0;
+        long at = revision;
+        bool isLast = false;
+        for (int number = 0; !isLast; number++)
+        {
+            Response response = await FetchChunkAsync(number, at, cancellationToken);
+            at = response.Rev;
+            if (ChunkFrame.Check(response.Value.Span, number, checksum, out checksum, out isLast) is { } problem)
+            {
+                throw new CommandException(
+                    $"chunk {number} of the snapshot {problem}; run the command again, with another node if that does not help");
+            }
+
+            if (number == 0)
+            {
+                int start = ChunkFrame.HeaderBytes;
+                Header = SnapshotHeader.Parser.ParseFrom(ReadRecord(response.Value.Span, ref start));
+            }
+
+            yield return response.Value;
         }
     }
 
@@ -98,7 +101,8 @@ internal sealed class SnapshotReader(Session session, string glob, long revision
         catch (ServerErrorException exception) when (number > 0 && exception.Code == ServerError.TooLate)
         {
             throw new CommandException(
-                $"the connection broke, and no other node still has the state at revision {at}; run the command again");
+                $"no node still has the state at revision {at}, because the connection broke, or the command was suspended for "
+                + "ten minutes; run it again");
         }
     }
 

@@ -27,7 +27,7 @@ internal sealed class LogCommand : Verb
 
         {StampText.Help}
         The log covers the node's retained history and the versioned directories. If a
-        file's last change is older or was purged, that change is printed too. With -r,
+        file's last change is older, that change is printed at the end. With -r,
         changes after that revision are omitted.
 
         The exit code is 3 if there are no changes.
@@ -39,29 +39,30 @@ internal sealed class LogCommand : Verb
         using Session session = await context.OpenSessionAsync(cancellationToken);
         long newest = await context.GetRevisionAsync(session, cancellationToken);
         var request = new Request { Verb = DoozerVerb.History, Path = context.Path, Offset = PageChanges, Rev = newest };
-        HistoryAnswer page = await FetchPageAsync(session, request, cancellationToken);
-        Queue<Line> files = await ReadLastChangesAsync(session, context.Path, newest, cancellationToken);
-        bool isEmpty = page.Changes.Count == 0 && files.Count == 0;
-        while (true)
+        HashSet<long> listed = [];
+        HistoryAnswer page;
+        do
         {
+            page = await FetchPageAsync(session, request, cancellationToken);
             foreach (HistoryChange change in page.Changes)
             {
-                PrintUnlisted(context.Output, files, change.Rev);
                 Print(context.Output, new(change.Rev, KindOf(change), change.Len, change.Path, change.TimeMs, change.Author));
+                listed.Add(change.Rev);
                 request.Rev = change.Rev - 1;
             }
 
             await context.Output.FlushAsync(cancellationToken);
-            if (!page.More)
-            {
-                break;
-            }
-
-            page = await FetchPageAsync(session, request, cancellationToken);
         }
+        while (page.More);
 
-        PrintUnlisted(context.Output, files, listed: 0);
-        if (isEmpty)
+        // This transfers all values, so it comes last.
+        List<Line> older = await new SnapshotReader(session, context.Path, DoozerRevision.Current).ReadFilesAsync(cancellationToken)
+            .Where(file => file.Revision <= newest && !listed.Contains(file.Revision))
+            .Select(file => new Line(file.Revision, "set", file.Value.Length, file.Path, file.TimeMs, file.AuthorName))
+            .OrderByDescending(line => line.Revision)
+            .ToListAsync(cancellationToken);
+        older.ForEach(line => Print(context.Output, line));
+        if (listed.Count + older.Count == 0)
         {
             string? hint = await context.GetDirectoryHintAsync(session, cancellationToken);
             context.Console.WriteError(hint ?? $"No changes to {context.Path} in the history");
@@ -69,30 +70,6 @@ internal sealed class LogCommand : Verb
         }
 
         return ExitCode.Success;
-    }
-
-    /// <summary>Returns each file's last change, newest first. The history lacks it if it is older, or was purged.</summary>
-    private static async Task<Queue<Line>> ReadLastChangesAsync(
-        Session session, string glob, long newest, CancellationToken cancellationToken)
-    {
-        List<Line> files = await new SnapshotReader(session, glob, DoozerRevision.Current).ReadFilesAsync(cancellationToken)
-            .Where(file => file.Revision <= newest)
-            .Select(file => new Line(file.Revision, "set", file.Value.Length, file.Path, file.TimeMs, file.AuthorName))
-            .ToListAsync(cancellationToken);
-        return new(files.OrderByDescending(file => file.Revision));
-    }
-
-    /// <summary>Prints the files' last changes that are newer than the next listed change, and skips that one.</summary>
-    private static void PrintUnlisted(OutputWriter output, Queue<Line> files, long listed)
-    {
-        while (files.TryPeek(out Line? file) && file.Revision >= listed)
-        {
-            files.Dequeue();
-            if (file.Revision > listed)
-            {
-                Print(output, file);
-            }
-        }
     }
 
     private static string KindOf(HistoryChange change)

@@ -199,7 +199,7 @@ internal sealed class Session(
         await _scanLock.WaitAsync(Aborted);
         try
         {
-            return await ChangeLog.ReadAsync(Node, glob, before, limit, Aborted);
+            return await ChangeLog.ReadAsync(Node, glob, before, limit, Aborted, includesCurrent: true);
         }
         finally
         {

@@ -20,50 +20,24 @@ public static class ChangeLog
     /// <param name="cancellationToken">Cancels the enumeration.</param>
     /// <exception cref="DoozerTooLateException">A revision has left the history, and may not be skipped.</exception>
     /// <exception cref="DoozerException">The node cannot serve the history.</exception>
-    public static async IAsyncEnumerable<DoozerEvent> ReadRangeAsync(
-        IStoreNode node, string glob, Revision first, Revision last, bool skipCompacted,
-        [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        ArgumentNullException.ThrowIfNull(node);
-
-        // The first page has one change, so that a caller who wants only that one does not pay for a longer scan.
-        var limit = 1;
-        for (var next = first; next <= last;)
-        {
-            var reply = await node.ScanAsync(new WatchRequest(glob, next, TimeSpan.Zero, limit), last, cancellationToken);
-            if (reply.Status.Error == DoozerErrorCode.TooLate && skipCompacted)
-            {
-                next = Revision.Max(Revision.Max(next, reply.Next).Next, node.Status.OldestRevision);
-                continue;
-            }
-
-            if (reply.Status.Error != DoozerErrorCode.None)
-            {
-                throw DoozerException.From(reply.Status.Error, reply.Status.Detail);
-            }
-
-            foreach (var change in reply.Events.TakeWhile(change => change.Revision <= last))
-            {
-                yield return change;
-            }
-
-            (next, limit) = (reply.Next, PageEvents);
-        }
-    }
+    public static IAsyncEnumerable<DoozerEvent> ReadRangeAsync(
+        IStoreNode node, string glob, Revision first, Revision last, bool skipCompacted, CancellationToken cancellationToken) =>
+        ScanAsync(node, glob, first, last, skipCompacted, includesCurrent: false, cancellationToken);
 
     /// <summary>
     /// Returns the newest matching changes before a revision, newest first, and whether there are older ones. They come from the
     /// history and from the versioned directories.
     /// </summary>
     /// <exception cref="DoozerException">The node cannot serve the history.</exception>
+    /// <remarks>With <c>includesCurrent</c>, the change that wrote a file's current value is listed even after its purge.</remarks>
     public static async Task<(IReadOnlyList<DoozerEvent> Changes, bool More)> ReadAsync(
-        IStoreNode node, string glob, Revision before, int limit, CancellationToken cancellationToken)
+        IStoreNode node, string glob, Revision before, int limit, CancellationToken cancellationToken, bool includesCurrent = false)
     {
         ArgumentNullException.ThrowIfNull(node);
         var last = new Revision(Math.Min(node.Current.Revision.Value, Math.Max(before.Value, 0) - 1));
 
         // One extra change shows whether there are more.
-        var recent = await ReadNewestAsync(node, glob, last, limit + 1, cancellationToken);
+        var recent = await ReadNewestAsync(node, glob, last, limit + 1, includesCurrent, cancellationToken);
 
         // If the history fills the page, older versions cannot be on it.
         var first = recent.Count > limit ? recent[0].Revision : default;
@@ -119,6 +93,39 @@ public static class ChangeLog
         return node.History.FindLastPurged(new(scope), oldest)?.Next ?? oldest;
     }
 
+    private static async IAsyncEnumerable<DoozerEvent> ScanAsync(
+        IStoreNode node, string glob, Revision first, Revision last, bool skipCompacted, bool includesCurrent,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(node);
+
+        // The first page has one change, so that a caller who wants only that one does not pay for a longer scan.
+        var limit = 1;
+        for (var next = first; next <= last;)
+        {
+            var request = new WatchRequest(glob, next, TimeSpan.Zero, limit) { IncludesPurged = includesCurrent };
+            var reply = await node.ScanAsync(request, last, cancellationToken);
+            if (reply.Status.Error == DoozerErrorCode.TooLate && skipCompacted)
+            {
+                next = Revision.Max(Revision.Max(next, reply.Next).Next, node.Status.OldestRevision);
+                continue;
+            }
+
+            if (reply.Status.Error != DoozerErrorCode.None)
+            {
+                throw DoozerException.From(reply.Status.Error, reply.Status.Detail);
+            }
+
+            var changes = reply.Events.Where(change => change.Kind != DoozerEventKind.Purged);
+            foreach (var change in changes.TakeWhile(change => change.Revision <= last))
+            {
+                yield return change;
+            }
+
+            (next, limit) = (reply.Next, PageEvents);
+        }
+    }
+
     /// <summary>Determines whether the history contains every change after a time.</summary>
     private static async Task<bool> ReachesAsync(
         IStoreNode node, Revision oldest, Revision last, long timeMs, CancellationToken cancellationToken)
@@ -134,14 +141,14 @@ public static class ChangeLog
     /// steps back in ranges that double, and scans about twice the revisions that the result spans.
     /// </summary>
     private static async Task<List<DoozerEvent>> ReadNewestAsync(
-        IStoreNode node, string glob, Revision last, int count, CancellationToken cancellationToken)
+        IStoreNode node, string glob, Revision last, int count, bool includesCurrent, CancellationToken cancellationToken)
     {
         var oldest = node.Status.OldestRevision;
         List<DoozerEvent> found = [];
         for (long length = count; found.Count < count && last >= oldest; length *= 2)
         {
             var first = Revision.Max(oldest, new(last.Value - length + 1));
-            var older = await ReadRangeAsync(node, glob, first, last, skipCompacted: true, cancellationToken)
+            var older = await ScanAsync(node, glob, first, last, skipCompacted: true, includesCurrent, cancellationToken)
                 .TakeLast(count - found.Count).ToListAsync(cancellationToken);
             found.InsertRange(0, older);
             last = new(first.Value - 1);

@@ -238,8 +238,9 @@ public sealed class CopyTests : IAsyncLifetime
 
         CommandResult result = await CommandRun.OfAsync("-a", $"{first.Uri}&ca={second.Address}", "-r", "9", "backup", file);
 
-        Assert.Equal(hasState ? (0, "") : (2, "Error: the connection broke, and no other node still has the state at revision 9; run the command again\n"),
-            (result.ExitCode, result.Error));
+        const string Error = "Error: no node still has the state at revision 9, because the connection broke, or the command was "
+            + "suspended for ten minutes; run it again\n";
+        Assert.Equal(hasState ? (0, "") : (2, Error), (result.ExitCode, result.Error));
         Assert.Equal(hasState ? [.. chunks.SelectMany(chunk => chunk)] : null, File.Exists(file) ? await File.ReadAllBytesAsync(file) : null);
     }
 
