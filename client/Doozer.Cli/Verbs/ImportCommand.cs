@@ -25,6 +25,7 @@ internal sealed class ImportCommand : Verb
     private static readonly VerbOption<bool> DryRun = VerbOption.Flag("--dry-run");
     private static readonly VerbOption<bool> Overwrite = VerbOption.Flag("--overwrite");
     private static readonly VerbOption<bool> Prune = VerbOption.Flag("--prune");
+    private static readonly VerbOption<bool> PruneAll = VerbOption.Flag("--prune-all");
 
     internal override string Name => "import";
 
@@ -51,9 +52,9 @@ internal sealed class ImportCommand : Verb
           --dry-run      print the differences (- old value, + new value); write nothing
           --overwrite    replace files that have a different value or are ephemeral
           --prune        delete the files below --prefix that the input does not have
-          --force        import although a key is null, --prune deletes every stored file,
-                         --encrypt misses a setting that it names, or a check of
-                         'doozer help put' fails
+          --prune-all    like --prune, even if that deletes every stored file
+          --force        import although --encrypt misses a setting that it names, or a
+                         check of 'doozer help put' fails
 
         Settings get the keys and values that .NET gives them: Prices:Discount, or
         Prices__Discount in .env, becomes /config/shop/Prices/Discount. An application reads
@@ -61,7 +62,7 @@ internal sealed class ImportCommand : Verb
 
           builder.Configuration.AddDoozer("doozer:?ca=127.0.0.1:8046", "/config/shop");
 
-        JSON null and {} need --force, create no file, and delete a stored value with --overwrite.
+        JSON null and {} create no file, and delete a stored value with --overwrite.
         In .env, ${NAME} expands to an earlier variable of the file, never to the environment's.
         Values from Consul and etcd are imported byte for byte; etcd keys with a lease are skipped.
         Characters that a path cannot contain are percent-encoded: 'My Key' becomes My%20Key.
@@ -83,7 +84,7 @@ internal sealed class ImportCommand : Verb
         """;
 
     internal override IEnumerable<VerbOption> OwnOptions =>
-        [Prefix, Format, Label, Encrypt, DryRun, Overwrite, Prune, Mistakes.Force];
+        [Prefix, Format, Label, Encrypt, DryRun, Overwrite, Prune, PruneAll, Mistakes.Force];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
@@ -92,7 +93,7 @@ internal sealed class ImportCommand : Verb
             : ImportFile.Formats.TryGetValue(name, out ImportFormat known) ? known
             : throw new UsageException(
                 $"{Name}: unknown format \"{name}\": use one of {string.Join(", ", ImportFile.Formats.Keys)}", Name);
-        bool prune = context.Get(Prune);
+        bool prune = Prunes(context);
         if (prune && prefix == DoozerPath.Root)
         {
             throw new UsageException($"{Name}: --prune would delete every application's files; add --prefix PATH", Name);
@@ -107,8 +108,8 @@ internal sealed class ImportCommand : Verb
         (List<ExistingFile> stored, long revision) = await ReadStoreAsync(session, scope, cancellationToken);
         var plan = new ImportPlan(file, prefix, stored, bytesMax, prune, secrets);
         Check(context, file, plan);
+        CheckLosses(context, file, plan, prefix);
         var mistakes = new Mistakes();
-        CheckLosses(mistakes, file, plan, prefix, prune);
         CheckPlaintext(mistakes, context.Console, plan, secrets);
         var checks = new WriteChecks(session, context.Codec, mistakes);
         List<PlannedWrite> writes = plan.Changes.ConvertAll(change => new PlannedWrite(change.Path, change.Value));
@@ -165,19 +166,29 @@ internal sealed class ImportCommand : Verb
         return ExitCode.Success;
     }
 
-    private static void CheckLosses(Mistakes mistakes, ImportFile file, ImportPlan plan, string prefix, bool prune)
+    private static bool Prunes(VerbContext context) => context.Get(Prune) || context.Get(PruneAll);
+
+    private static void CheckLosses(VerbContext context, ImportFile file, ImportPlan plan, string prefix)
     {
-        foreach (string key in file.NullKeys)
+        if (file.NullKeys.FirstOrDefault() is { } key)
         {
-            mistakes.Add($"'{ServerError.Printable(key)}' is null or {{}}, which a file cannot hold, so applications get their "
-                + "default or an earlier source's value; give the key a value, or remove it");
+            context.Console.WriteWarning($"'{ServerError.Printable(key)}'{AndMore(file.NullKeys.Count)} is null or {{}} and gets "
+                + "no file, so applications get their default or an earlier source's value");
         }
 
-        if (prune && plan.DeletesAll)
+        if (!context.Get(Prune) || context.Get(PruneAll) || !plan.DeletesAll)
         {
-            mistakes.Add($"--prune deletes every stored file below {prefix}, because the input has none of them: "
-                + $"{plan.Deletions[0].Path}{AndMore(plan.Deletions.Count)}; check the input and --prefix");
+            return;
         }
+
+        string loss = $"--prune deletes every stored file below {prefix}, because the input has none of them: "
+            + $"{plan.Deletions[0].Path}{AndMore(plan.Deletions.Count)}; check the input and --prefix, or use --prune-all";
+        if (!context.Get(DryRun))
+        {
+            throw new CommandException($"nothing was written: {loss}");
+        }
+
+        context.Console.WriteWarning(loss);
     }
 
     private static void CheckPlaintext(Mistakes mistakes, CliConsole console, ImportPlan plan, ImportSecrets secrets)
@@ -298,7 +309,7 @@ internal sealed class ImportCommand : Verb
                 $"the input has {problems.Count} problem{(problems.Count == 1 ? "" : "s")}; nothing was written");
         }
 
-        if (context.Get(Prune) && file.Entries.Count == 0)
+        if (Prunes(context) && file.Entries.Count == 0)
         {
             throw new CommandException(
                 "the input has no keys, so --prune would delete every file; nothing was written; "
@@ -320,7 +331,7 @@ internal sealed class ImportCommand : Verb
     {
         IEnumerable<string> replaced =
             plan.Changes.Where(change => change is { Old: not null, EncryptsRevision: null }).Select(change => change.Path);
-        IEnumerable<string> nulled = context.Get(Prune) ? [] : plan.Deletions.Select(old => old.Path);
+        IEnumerable<string> nulled = Prunes(context) ? [] : plan.Deletions.Select(old => old.Path);
         return context.Get(Overwrite) ? [] : [.. replaced, .. nulled];
     }
 

@@ -11,7 +11,6 @@ public sealed class ConfirmationTests : GatewayTest
     private const string Versions = ControlPaths.VersionedDirectories;
 
     [Theory]
-    [InlineData($"{Prune} --force", Setting, "n\n", 0, true)]
     [InlineData($"{Prune} --dry-run", Setting, "n\n", 0, false)]
     [InlineData($"rm {Versions}", Versions, null, 2, false)]
     [InlineData($"rm --force {Versions}", Versions, null, 0, true)]
@@ -32,13 +31,26 @@ public sealed class ConfirmationTests : GatewayTest
         Assert.Equal((exitCode, isDeleted), (result.ExitCode, Store.Current.GetEntry(path) is null));
     }
 
+    [Theory]
+    [InlineData("--prune")]
+    [InlineData("--prune", "--force")]
+    public async Task Prune_KeepsNoFile_IsRefusedAndNamesItsOwnOption(params string[] options)
+    {
+        Store.Set(Setting, "2");
+
+        CommandResult result = await ImportAsync("Limit=3", ["--prefix", "/config", .. options]);
+
+        Assert.Equal((2, "2"), (result.ExitCode, Store.Current.GetEntry(Setting)?.Text));
+        Assert.Contains("--prune-all", result.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Prune_KeepsNoFile_PrintsACommandThatUndoesIt()
     {
         await ImportAsync(string.Concat(Enumerable.Range(0, 100).Select(index => $"shop__{index}=1\n")), "--prefix", "/config");
         string before = (await RunAsync("dump", "/config/**")).Output;
 
-        CommandResult result = await ImportAsync("Limit=3", "--prefix", "/config", "--prune", "--force");
+        CommandResult result = await ImportAsync("Limit=3", "--prefix", "/config", "--prune-all");
         string undo = result.Error.Split("to undo the import: doozer ")[1].TrimEnd();
         await CommandRun.OfAsync([.. undo.Split(' ').Select(word => word.Trim('\''))]);
 

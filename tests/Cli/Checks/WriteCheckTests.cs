@@ -34,8 +34,6 @@ public sealed class WriteCheckTests : EncryptionTest
     [InlineData("load", $"{Shop}/new 1\n{Shop}/NEW 2\n", $"{Shop}/new")]
     [InlineData($"import - --prefix {Shop}/PRICES", "Discount=20", Setting)]
     [InlineData($"import - --prefix {Shop} --encrypt Mail/*", "Mail__Key=a\nMail__Backup__Key=b", "Mail/Backup/Key")]
-    [InlineData($"import - --prefix {Shop}", """{"Limit": 1, "Proxy": null}""", "'Proxy' is null")]
-    [InlineData($"import - --prefix {Shop} --prune", "Limit=1", "deletes every stored file")]
     public async Task Command_WouldLoseOrExposeData_WritesOnlyWithForce(string command, string input, string cause)
     {
         await FillAsync();

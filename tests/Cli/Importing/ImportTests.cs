@@ -218,15 +218,23 @@ public sealed class ImportTests : GatewayTest
     }
 
     [Fact]
-    public async Task Import_NullHidesAStoredValue_NeedsOverwriteAndForceAndDeletesIt()
+    public async Task Import_NullHasNoStoredValue_NamesItAndNeedsNoFlag()
+    {
+        CommandResult result = await ImportAsync("""{"Name": "shop", "Proxy": null, "Cloud": {}}""", "--prefix", "/c");
+
+        Assert.Equal((0, "shop"), (result.ExitCode, TextAt("/c/Name")));
+        Assert.Contains("'Proxy' (and 1 more)", result.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Import_NullHidesAStoredValue_NeedsOverwriteAndDeletesIt()
     {
         Store.Set("/c/shop/proxy", "http://dev");
         Store.Set("/c/Db/Host", "db");
         const string Text = """{"Shop": {"Proxy": null}, "Db": {}}""";
 
         Assert.Equal((1, "http://dev"), ((await ImportAsync(Text, "--prefix", "/c")).ExitCode, TextAt("/c/shop/proxy")));
-        Assert.Equal(2, (await ImportAsync(Text, "--prefix", "/c", "--overwrite")).ExitCode);
-        CommandResult result = await ImportAsync(Text, "--prefix", "/c", "--overwrite", "--force");
+        CommandResult result = await ImportAsync(Text, "--prefix", "/c", "--overwrite");
 
         Assert.Equal("imported into /c: 0 new, 0 changed, 0 unchanged, 1 deleted\n", result.Output);
         Assert.Equal((null, "db"), (TextAt("/c/shop/proxy"), TextAt("/c/Db/Host")));
@@ -267,7 +275,7 @@ public sealed class ImportTests : GatewayTest
             return Task.FromResult<Orleans.Doozer.Grains.WriteReply?>(null);
         };
 
-        Assert.Equal(exitCode, (await ImportAsync(text, "--prefix", prefix, "--prune", "--force")).ExitCode);
+        Assert.Equal(exitCode, (await ImportAsync(text, "--prefix", prefix, "--prune-all")).ExitCode);
         Assert.NotNull(TextAt("/c/old"));
     }
 
