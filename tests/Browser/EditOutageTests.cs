@@ -47,6 +47,37 @@ public sealed class EditOutageTests(Browser browser, HostedCluster hosted)
         await RequireOneSaveAsync(user, "/edited/quorum");
     }
 
+    [SkippableTheory]
+    [InlineData("Retry", 1)]
+    [InlineData("Discard", 0)]
+    public async Task Repair_QuorumIsLost_ReportsThatAndCanBeRepeated(string command, int queued)
+    {
+        await using var user = await hosted.VisitAsync(browser);
+        var root = $"/orleans-stream/outage/{command}";
+        await hosted.Client.CreateAsync($"{root}/failed/0/0000000000000001", "batch/1 orders 1 0\nevents");
+        var page = await user.OpenAsync($"/streams?service=outage&provider={command}&stream=orders/1");
+        await page.Batch("Failed").ExactButton(command).ClickAsync();
+        hosted.Cluster.DefaultStore.LoseQuorum();
+        try
+        {
+            await page.GetByTestId("agree").ClickAsync();
+            await user.Expect("repair-result").ToContainTextAsync("quorum");
+            Assert.DoesNotContain("fresh=false", await page.ContentAsync(), StringComparison.Ordinal);
+        }
+        finally
+        {
+            await hosted.Cluster.DefaultStore.HealAsync();
+        }
+
+        await hosted.Client.RevisionAsync();
+        await page.Batch("Failed").ExactButton(command).ClickAsync();
+        await page.GetByTestId("agree").ClickAsync();
+
+        await user.Expect("repair-result").ToContainTextAsync("1 batch.");
+        Assert.Equal(queued, await hosted.Client.WalkAsync($"{root}/**").CountAsync());
+        await hosted.Client.DeleteAsync($"{root}/0/0000000000000001", Revision.Clobber);
+    }
+
     private static async Task SendSaveAsync(IPage page) =>
         await page.RunAndWaitForRequestAsync(() => page.GetByTestId("save").ClickAsync(), request => request.Method == "PUT");
 

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Microsoft.Playwright;
 using Orleans.Doozer.Security;
 using static Microsoft.Playwright.Assertions;
@@ -92,6 +93,64 @@ public sealed class IdentityTests(Browser browser, SharedWritableNode node)
             await Expect(page).ToHaveURLAsync($"{site.Address}/tree");
             Assert.DoesNotContain("Contoso", await page.ContentAsync(), StringComparison.Ordinal);
         }
+    }
+
+    [SkippableTheory]
+    [InlineData("form")]
+    [InlineData("header")]
+    [InlineData("address")]
+    public async Task Address_VisitedBeforeSigningIn_ReachesNoLaterUserOrVisitor(string route)
+    {
+        await using var site = await node.VisitAsync(browser);
+        await site.Client.SetAsync("/visited/ContosoRate", "the rate");
+        var next = await site.PermitAsync("later", ["/elsewhere/**"], []);
+        const string Private = "/tree/visited/ContosoRate?filter=Contoso";
+        var page = await site.OpenAsync(Private);
+        await page.GetByTestId("secret").WaitForAsync();
+        await (route switch
+        {
+            "header" => page.GetByRole(AriaRole.Link, new() { Name = "Sign in" }).ClickAsync(),
+            "address" => page.GotoAsync($"{site.Address}/signin?next={Uri.EscapeDataString(Private)}"),
+            _ => Task.CompletedTask,
+        });
+        await page.SignInAsync(Site.ReadWrite);
+        await Expect(page.Value()).ToContainTextAsync("the rate");
+        await page.NavigateAsync("/locks");
+        await page.Button("Sign out").ClickAsync();
+        await page.GetByTestId("secret").WaitForAsync();
+
+        await RequireConcealedHistoryAsync();
+        await page.SignInAsync(next.ToString());
+        await RequireConcealedHistoryAsync();
+
+        async Task RequireConcealedHistoryAsync()
+        {
+            var entries = route == "form" ? 1 : 2;
+            foreach (var step in Enumerable.Repeat(-1, entries).Concat(Enumerable.Repeat(1, entries)))
+            {
+                await (step < 0 ? page.GoBackAsync() : page.GoForwardAsync());
+                await Expect(page).ToHaveURLAsync(new Regex("/(tree|locks)$"));
+                Assert.DoesNotContain("Contoso", await page.ContentAsync(), StringComparison.Ordinal);
+            }
+        }
+    }
+
+    [SkippableFact]
+    public async Task Page_ReturnsFromTheBackForwardCache_ShowsNothingUntilItHasLoadedAgain()
+    {
+        await using var site = await node.VisitAsync(browser);
+        await site.Client.SetAsync("/cached/DbPassword", "hunter2");
+        var token = await site.PermitAsync("cached", ["/cached/**"], []);
+        var page = await site.OpenAsAsync("/tree/cached/DbPassword", token.ToString());
+        await Expect(page.Value()).ToContainTextAsync("hunter2");
+
+        // An automated browser has no such cache, so the test sends its event.
+        var shown = await page.EvaluateAsync<string>(
+            "() => { dispatchEvent(new PageTransitionEvent('pageshow', { persisted: true })); return document.body.textContent; }");
+        await site.Client.DeleteAsync(AccessEntry.PathOf("cached"));
+
+        Assert.Empty(shown);
+        await page.GetByTestId("secret").WaitForAsync();
     }
 
     [SkippableFact]

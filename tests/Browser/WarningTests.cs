@@ -1,6 +1,7 @@
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using CsCheck;
 using Doozer.Cli;
 using Microsoft.Playwright;
@@ -141,6 +142,47 @@ public sealed class WarningTests(Browser browser, WarningTests.TwoStores silo) :
         await page.GetByTestId("first-soon").GetByRole(AriaRole.Link, new() { Name = "relay" }).ClickAsync();
         await Assertions.Expect(page.GetByTestId("token-problem").Filter(new() { Visible = true })).ToContainTextAsync("reserve");
         await page.SaveScreenshotAsync("tokens-warning");
+    }
+
+    [SkippableFact]
+    public async Task Warning_OneOverdueEventAmong300FailedStreams_LeadsToItInOneClick()
+    {
+        await using var user = await silo.VisitAsync(browser);
+        await WriteAsync([]);
+        var client = silo.ClientOf("default");
+        string[] failed = [.. Enumerable.Range(1, 300).Select(number => $"/orleans-stream/crowd/events/failed/0/{number}")];
+        await Task.WhenAll(failed.Select((path, key) => client.CreateAsync(path, $"batch/1 orders {key} 0\nevents")));
+        const string Overdue = "/orleans-stream/crowd/events/delayed/0001000000000000-0/1";
+        await client.CreateAsync(Overdue, "batch/1 orders 299 0\nevents");
+        try
+        {
+            var page = await user.OpenAsync("/");
+
+            await page.GetByTestId("first-soon").GetByRole(AriaRole.Link, new() { Name = "crowd/events" }).ClickAsync();
+
+            await user.Expect("stream").ToHaveCountAsync(1);
+            await user.Expect("stream").ToContainTextAsync(new Regex("orders/299.*Failed.*Overdue.*due .*2001"));
+            await Assertions.Expect(page.GetByTestId("provider").First).ToContainTextAsync("overdue");
+            await page.SaveScreenshotAsync("streams-overdue");
+        }
+        finally
+        {
+            await Task.WhenAll(failed.Append(Overdue).Select(path => client.DeleteAsync(path, Revision.Clobber)));
+        }
+    }
+
+    [SkippableFact]
+    public async Task Retry_InTheWebUiOfAnEmbeddedSilo_QueuesTheBatch()
+    {
+        await using var user = await silo.VisitAsync(browser);
+        await WriteAsync([(Subjects[0], new(Warns: true, ("failed/0/0000000000000001", Batch)))]);
+        var page = await user.OpenAsync("/streams?service=shop&provider=events&stream=orders/1");
+
+        await page.Batch("Failed").ExactButton("Retry").ClickAsync();
+        await page.GetByTestId("agree").ClickAsync();
+
+        await Assertions.Expect(page.Batch("Queued")).ToContainTextAsync("queued ");
+        Assert.NotNull(await silo.ClientOf("default").GetAsync("/orleans-stream/shop/events/0/0000000000000001"));
     }
 
     private static string Identify(JsonElement warning) =>

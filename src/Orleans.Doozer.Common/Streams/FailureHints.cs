@@ -20,5 +20,5 @@ internal static class FailureHints
 
     /// <summary>Describes an ID that no batch has. The store keeps no trace of a batch that has left it.</summary>
     public static string DescribeMissing(string id) =>
-        $"there is no batch {id}; it may have been delivered or discarded";
+        $"there is no batch {id}; it may have been delivered or discarded, or have come due and received another ID";
 }

@@ -25,7 +25,7 @@ internal sealed class BatchReport(StreamPath location, DoozerEntry file)
         _ => "queued",
     };
 
-    /// <summary>Gets the time of publication. A failed batch without a record has the time of its failure instead.</summary>
+    /// <summary>Gets when it was scheduled or last queued. A failed batch without a record has the time of its failure instead.</summary>
     public DateTimeOffset? Published => Publication ?? FailedAt;
 
     /// <inheritdoc cref="StreamPath.Due"/>

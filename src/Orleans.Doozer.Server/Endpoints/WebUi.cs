@@ -89,9 +89,10 @@ internal sealed record WebUi(ViewerHost? Host, string Notice) : IAsyncDisposable
         return options;
     }
 
-    private static string DescribeAccess(NodeSettings settings)
+    public static string DescribeAccess(NodeSettings settings)
     {
-        if (settings.Identity?.Secret is not null)
+        // Beside a password for writing, the secret lets a user at most read.
+        if (settings.Identity?.Secret is not null && !settings.HasReadWriteSecret)
         {
             return " (sign in with the cluster's secret)";
         }

@@ -109,7 +109,8 @@ internal sealed record SeenFile(string? Path, [property: JsonRequired] long Revi
 
 internal sealed record TransactionBody(ChangeBody?[]? Changes, SeenFile?[]? Checks = null, bool? Force = null);
 
-internal sealed record RestoreBody([property: JsonRequired] long Revision, SeenFile?[]? Files, bool? Force = null);
+internal sealed record RestoreBody(
+    [property: JsonRequired] long Revision, SeenFile?[]? Files, bool? Force = null, bool? DryRun = null);
 
 internal sealed record LeaseResult(string Lease, int LeftMs);
 
@@ -159,6 +160,8 @@ internal sealed record JobInfo(string Name, string Path, long Revision, string S
     public long? Next { get; init; }
 
     public long? RetryAt { get; init; }
+
+    public long? HeldRetryAt { get; init; }
 
     /// <summary>Gets the due time that identifies the run which a cancellation would take.</summary>
     public long? Run { get; init; }

@@ -52,8 +52,9 @@ internal sealed class ReadBarrier(TimeProvider time)
         }
         catch (DoozerUnavailableException exception)
         {
-            throw ViewerException.Unavailable(
-                $"{exception.Message}. Retry at another node, or add fresh=false for a local read, which may be stale");
+            // The web UI sends the parameter, and its user cannot change it.
+            var alternative = context.Request.Query.ContainsKey("fresh") ? "" : ", or add fresh=false for a local read, which may be stale";
+            throw ViewerException.Unavailable($"{exception.Message}. Retry at another node{alternative}");
         }
     }
 

@@ -110,7 +110,9 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
     private async Task<IResult> MeasureAsync(HttpContext context, string? path, int? limit, long? revision)
     {
         var serving = node.Require(context);
-        var target = StoreReader.RequireGlob(path ?? DoozerPath.Root);
+
+        // 'doozer du' prints a directory with a trailing slash.
+        var target = StoreReader.RequireGlob(path is [_, .., '/'] ? path[..^1] : path ?? DoozerPath.Root);
         var count = StoreReader.RequireLimit(limit, SpaceScan.DefaultGroups, SpaceScan.MaxGroups);
         var scan = new SpaceScan(target, TokenAuthorization.CallerOf(context).Token);
         TokenAuthorization.Require(scan.Authorize());

@@ -23,12 +23,16 @@ internal sealed class LockReader(StoreView view)
         var shown = matching
             .OrderByDescending(queue => queue.Waiting ?? 0)
             .ThenBy(queue => queue.Path, StringComparer.Ordinal)
-            .Take(LocksMax);
+            .Take(LocksMax)
+            .ToList();
+
+        // A search shows more of each queue, but no more entries in total than a full page has.
+        var entries = filter.Search is null ? EntriesMax : LocksMax * EntriesMax / Math.Max(1, shown.Count);
         var others = new[] { LockFile.Locks, LockFile.Semaphores }
             .Sum(directory => Math.Max(0, CountNames(directory) - CountedMax));
         var waiting = queues.Sum(queue => queue.Waiting ?? 0);
         var contended = queues.Count(queue => queue.Waiting > 0);
-        return (queues.Count + others, others, waiting, contended, matching.Count, [.. shown.Select(Describe)]);
+        return (queues.Count + others, others, waiting, contended, matching.Count, [.. shown.Select(queue => Describe(queue, entries))]);
     }
 
     private bool Matches(Queue queue, LockFilter filter)
@@ -38,13 +42,13 @@ internal sealed class LockReader(StoreView view)
             return false;
         }
 
-        return !filter.OnlyProblems || queue.Waiting > 0 || ListEntries(queue).Any(file => view.LeaseOf(file.Path).IsNone);
+        return !filter.OnlyProblems || queue.Waiting > 0 || ListEntries(queue, EntriesMax).Any(file => view.LeaseOf(file.Path).IsNone);
     }
 
-    private IEnumerable<DoozerEntry> ListEntries(Queue queue)
+    private IEnumerable<DoozerEntry> ListEntries(Queue queue, int limit)
     {
-        var shared = queue.Waiting is null ? [] : ListFirst(LockQueueFiles.SharedBelow(queue.Path));
-        return ListFirst(queue.Path).Concat(shared).Select(path => view.GetEntry(path)).OfType<DoozerEntry>();
+        var shared = queue.Waiting is null ? [] : ListFirst(LockQueueFiles.SharedBelow(queue.Path), limit);
+        return ListFirst(queue.Path, limit).Concat(shared).Select(path => view.GetEntry(path)).OfType<DoozerEntry>();
     }
 
     private IEnumerable<Queue> ListQueues(string directory) => view.List(directory, null, CountedMax).Names
@@ -69,11 +73,11 @@ internal sealed class LockReader(StoreView view)
 
     private int CountNames(string path) => view.Stat(path) is { IsDirectory: true } directory ? directory.Length : 0;
 
-    private LockInfo Describe(Queue queue)
+    private LockInfo Describe(Queue queue, int entries)
     {
         var directory = queue.Directory;
         var isElection = queue.Waiting is not null && directory.StartsWith(Elections, StringComparison.Ordinal);
-        var files = LockQueueFiles.Decode(ListEntries(queue), file => file.Path).Take(EntriesMax).ToList();
+        var files = LockQueueFiles.Decode(ListEntries(queue, entries), file => file.Path).Take(entries).ToList();
         return new(
             DoozerPath.Unescape(isElection ? directory[Elections.Length..] : directory),
             queue.Waiting is null ? "semaphore" : isElection ? "election" : "lock",
@@ -84,8 +88,8 @@ internal sealed class LockReader(StoreView view)
             [.. files.Select(entry => Describe(entry.File, queue.Waiting is null ? LockState.HoldsOrWaits : entry.State))]);
     }
 
-    private IEnumerable<string> ListFirst(string directory) =>
-        view.List(directory, null, EntriesMax).Names.Select(name => DoozerPath.Combine(directory, name));
+    private IEnumerable<string> ListFirst(string directory, int limit) =>
+        view.List(directory, null, limit).Names.Select(name => DoozerPath.Combine(directory, name));
 
     private LockPlace Describe(DoozerEntry file, LockState state)
     {

@@ -56,6 +56,22 @@ public sealed class StreamRouteTests : TenantSiteTest
     }
 
     [Fact]
+    public async Task Discard_ScheduledBatchHasJustComeDue_NamesItsNewId()
+    {
+        var scheduled = $"{DelayedBatches.DirectoryOf(Root, 3, DateTimeOffset.UtcNow.AddSeconds(-1))}/2";
+        Store.Set(scheduled, Numbered(2));
+        var move = DelayedBatches.PlanMoves([Store.Current.GetEntry(scheduled)!], DateTimeOffset.UtcNow).Single();
+        await Store.WriteAsync(new(Store.NewRequestId(), move), default);
+        await SignInAsync(Token);
+
+        using var refusal = await Site.SendAsync(HttpMethod.Post, $"/api/batch?path={scheduled}&command=discard");
+
+        var id = await ListAsync(Orders, "batches", "id");
+        Assert.Equal(HttpStatusCode.Conflict, refusal.StatusCode);
+        Assert.Contains($"queued as batch {id};", await refusal.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task DelayedBatches_OneIsOverdue_AreListedAndAreAProblemUntilItIsDiscarded()
     {
         var overdue = $"{DelayedBatches.DirectoryOf(Root, 3, DateTimeOffset.UtcNow.AddMinutes(-5))}/2";

@@ -14,6 +14,7 @@ internal sealed class StreamRepairRoutes(ViewerNode node, TimeProvider time)
     public const int MaxBatches = 5000;
 
     private const int MaxConflicts = 100;
+    private const int MaxSearchedRevisions = 50_000;
 
     public void Map(IEndpointRouteBuilder routes)
     {
@@ -92,6 +93,27 @@ internal sealed class StreamRepairRoutes(ViewerNode node, TimeProvider time)
             + $"transaction failed: {failure.Message}");
     }
 
+    /// <summary>Names the new ID of a scheduled batch that has just come due. Its move deletes it, and then appends it.</summary>
+    private static ViewerException DescribeMissing(ServingNode serving, StreamPath batch)
+    {
+        List<(Revision Revision, string Path)> changes = [];
+        if (batch.Due is not null)
+        {
+            var history = serving.Store.History;
+            var start = Revision.Max(history.Oldest, new(history.Head.Value + 1 - MaxSearchedRevisions));
+            history.ReadPaths(start, MaxSearchedRevisions, changes);
+        }
+
+        var queued = changes.Zip(changes.Skip(1)).LastOrDefault(pair => pair.First.Path == batch.Batch).Second.Path;
+        if (queued is null || StreamPath.TryParse(queued) is not { Due: null } moved || !serving.Store.Current.Stat(queued).Exists)
+        {
+            return StreamParameters.Missing(batch);
+        }
+
+        return ViewerException.Conflict(
+            $"the batch has come due, and is now queued as batch {BatchReport.IdOf(moved.Name)}; repeat the command for that one");
+    }
+
     private async Task<IResult> RepairBatchAsync(HttpContext context, string? path, string? command)
     {
         var serving = node.Require(context);
@@ -103,7 +125,7 @@ internal sealed class StreamRepairRoutes(ViewerNode node, TimeProvider time)
         var streams = scanner.ScanBatch(location);
         if (streams.Count == 0)
         {
-            throw StreamParameters.Missing(location);
+            throw DescribeMissing(serving, location);
         }
 
         var selector = new StreamSelector(Batch: BatchReport.IdOf(location.Name));
@@ -118,7 +140,7 @@ internal sealed class StreamRepairRoutes(ViewerNode node, TimeProvider time)
         var repair = await ApplyAsync(context, serving, view, batches, isRetry);
         if (repair.Done.Count == 0)
         {
-            throw StreamParameters.Missing(location);
+            throw DescribeMissing(serving, location);
         }
 
         return TypedResults.Json(new(view.Revision.Value, Done: 1, Gone: 0, Remaining: 0), ViewerJson.Shapes.RepairResult);

@@ -13,7 +13,7 @@ internal static class StreamReplies
     public const string HashMark = "%~";
 
     private const int MaxProviders = 100;
-    private const int MaxNameLength = 500;
+    private const int MaxNameLength = 1000;
     private const int MaxEvents = 1000;
     private const int MaxEventCharacters = 256 << 10;
 

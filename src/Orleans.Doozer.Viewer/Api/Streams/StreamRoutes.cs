@@ -26,7 +26,15 @@ internal sealed class StreamRoutes(ViewerNode node, ReadBarrier barrier, TimePro
     private static bool Matches(StreamReport report, string search) =>
         Contains(report.Stream, search) || Contains(Uri.UnescapeDataString(report.Stream), search)
         || Contains(StreamReplies.ShortNameOf(report.Stream), search)
-        || Contains(report.Subscriber, search) || Contains(report.LastError, search);
+        || Contains(report.Subscriber, search) || Contains(report.LastError, search)
+        || ListLabels(report).Contains(search, StringComparer.OrdinalIgnoreCase);
+
+    // These match only as a whole, because all streams of a provider share the parts of its name.
+    private static string?[] ListLabels(StreamReport report) =>
+    [
+        report.Status, report.Failed > 0 ? "failed" : null, report.Overdue > 0 ? "overdue" : null,
+        report.Provider, report.Files.Root[(OrleansFiles.Streams.Length + 1)..],
+    ];
 
     private static bool Contains(string? text, string search) =>
         text?.Contains(search, StringComparison.OrdinalIgnoreCase) == true;

@@ -13,6 +13,7 @@ import { encryptedLabel, formatOf, isEncrypted } from '../lib/value-format.js';
  * @typedef {object} DecodedValue
  * @property {string | null} text Null if the content is binary, or if there is a notice.
  * @property {string} [notice] The reason why the content cannot be shown.
+ * @property {Uint8Array} [stored] The bytes of a plain value.
  * @property {Uint8Array} [inflated] The content of a valid compressed value.
  */
 
@@ -40,7 +41,7 @@ export async function decodeValue(path, stored) {
         case 'encrypted':
             return { text: null, notice: encryptedLabel(stored) };
         default:
-            return { text: toText(stored) };
+            return { text: toText(stored), stored };
     }
 }
 

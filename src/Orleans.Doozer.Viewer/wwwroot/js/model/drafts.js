@@ -1,6 +1,7 @@
 // @ts-check
 // What somebody typed and has not saved: kept for as long as this browser tab is open, also over a reload. It never leaves the browser.
 
+import { useStorage } from '../lib/storage.js';
 import { matchesGlob } from '../lib/paths.js';
 import { storePrefix } from '../lib/store.js';
 
@@ -115,20 +116,3 @@ const listKeys = () => Object.keys(sessionStorage).filter((key) => key.startsWit
 
 /** @type {(key: string) => [string, Draft][]} */
 const load = (key) => JSON.parse(sessionStorage.getItem(key) ?? '[]');
-
-/**
- * Returns false if the browser's storage is disabled or full, or contains what another version wrote.
- * @param {() => void} action
- * @returns {boolean}
- */
-function useStorage(action) {
-    try {
-        action();
-        return true;
-    } catch (error) {
-        if (!(error instanceof SyntaxError || error instanceof DOMException || error instanceof TypeError)) {
-            throw error;
-        }
-        return false;
-    }
-}

@@ -146,15 +146,15 @@ export class FileModel {
             }
             if (error instanceof ApiError && (error.status === 404 || error.code === 'token')) {
                 // An access token may list a directory that leads to its files, although it may not read that path.
-                return this.#loadDirectory(signal, load);
+                return this.#loadDirectory(signal, load, error.code === 'token' ? error : undefined);
             }
             this.#set({ kind: 'problem', message: error instanceof Error ? error.message : String(error) }, load);
             return null;
         }
     }
 
-    /** @param {AbortSignal} signal @param {number} load @returns {Promise<number | null>} */
-    async #loadDirectory(signal, load) {
+    /** @param {AbortSignal} signal @param {number} load @param {ApiError} [denial] that of the file @returns {Promise<number | null>} */
+    async #loadDirectory(signal, load, denial) {
         const { path, revision } = this;
         try {
             const directory = await this.http.get('/api/tree', { path, limit: 1, revision }, signal);
@@ -165,7 +165,8 @@ export class FileModel {
                 return null;
             }
             const gone = error instanceof ApiError && error.status === 404;
-            this.#set(gone ? { kind: 'missing' } : { kind: 'problem', message: error instanceof Error ? error.message : String(error) }, load);
+            const cause = error instanceof ApiError && error.code === 'token' ? denial ?? error : error;
+            this.#set(gone ? { kind: 'missing' } : { kind: 'problem', message: cause instanceof Error ? cause.message : String(cause) }, load);
             return gone ? this.live.status.value.revision ?? null : null;
         }
     }

@@ -22,6 +22,12 @@ export function bindToIdentity({ session, drafts, live, router }) {
         location.reload();
     }
 
+    // A page in the back-forward cache misses a sign-out or a revocation.
+    addEventListener('pageshow', (event) => {
+        if (event.persisted) {
+            discardPage();
+        }
+    });
     session.onOtherIdentity = discardPage;
     session.onSignOut = () => {
         drafts.clear();

@@ -4,6 +4,7 @@
 import { closeDialogs } from '../lib/dialog.js';
 import { Signal } from '../lib/signal.js';
 import { parseLink } from '../lib/paths.js';
+import { useStorage } from '../lib/storage.js';
 import { inStore, withoutStore } from '../lib/store.js';
 import { pageLink } from './pages.js';
 
@@ -11,15 +12,19 @@ import { pageLink } from './pages.js';
  * @typedef {ReturnType<typeof parseLink>} Route
  *
  * @typedef {object} Visit The state of an entry in the tab's history.
- * @property {string} [owner] The user who was signed in at this address.
+ * @property {string} [owner] The user who was signed in at this address, or else its visitor.
  * @property {string} [concealed] The owner's address, while the entry shows only its page.
  */
+
+const VISITOR = 'doozer-visitor';
 
 export class Router {
     /** @type {Signal<Route>} */
     current = new Signal(parseLink(new URL(location.href)));
     /** Null if nobody is signed in, and undefined until that is known. @type {string | null | undefined} */
     #user;
+    /** Stands for whoever uses the tab until the next sign-in. */
+    #visitor = `visitor ${Math.random()}`;
 
     constructor() {
         addEventListener('popstate', () => {
@@ -31,10 +36,23 @@ export class Router {
 
     /** @param {string | null} user Null if nobody is signed in. */
     setUser(user) {
-        if (user !== this.#user) {
-            this.#user = user;
-            this.#read();
+        if (user === this.#user) {
+            return;
         }
+        useStorage(() => {
+            this.#visitor = sessionStorage.getItem(VISITOR) ?? this.#visitor;
+            sessionStorage.setItem(VISITOR, this.#visitor);
+        });
+        if (user !== null) {
+            // The user takes only the current entry from the visitor, whose other entries then belong to nobody.
+            if (history.state?.owner === this.#visitor) {
+                history.replaceState({ ...history.state, owner: user }, '');
+            }
+            this.#visitor = `visitor ${Math.random()}`;
+            useStorage(() => sessionStorage.removeItem(VISITOR));
+        }
+        this.#user = user;
+        this.#read();
     }
 
     /**
@@ -72,13 +90,12 @@ export class Router {
             return;
         }
 
+        const present = this.#user ?? this.#visitor;
+
         /** @type {Visit} */
-        const { owner = this.#user ?? undefined, concealed } = history.state ?? {};
-        if (owner === undefined) {
-            return;
-        }
+        const { owner = present, concealed } = history.state ?? {};
         const page = inStore(pageLink(parseLink(new URL(location.href)).view));
-        if (owner === this.#user) {
+        if (owner === present) {
             history.replaceState({ ...history.state, owner, concealed: undefined }, '', concealed);
         } else if (this.#user !== null) {
             // The entry changes its owner, because a view can add this user's search to it.

@@ -41,3 +41,10 @@ export function createConflictView(path, mine, theirs, actions, decoded, wasEphe
             h('button', { type: 'button', class: 'button danger', 'data-testid': 'use-mine', on: { click: actions.useMine } },
                 theirs ? `Replace revision ${integer(theirs.revision)} with mine` : 'Create it again with mine')));
 }
+
+/** Their text, which stays beside the field while the user merges it. @param {number} revision @param {string} text */
+export function createTheirsView(revision, text) {
+    const title = `Theirs, revision ${integer(revision)}, which saving replaces`;
+    return h('section', { class: 'conflict-side', 'data-testid': 'merged' }, h('h3', {}, title),
+        createLinesView(toLines(text), (row, line) => row.append(visible(line.text)), { label: title, class: 'code' }));
+}

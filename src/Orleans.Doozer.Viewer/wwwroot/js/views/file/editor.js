@@ -14,7 +14,7 @@ import { CompressingWriter } from '../../model/compressing-writer.js';
 import { decodeValue, loadValue } from '../../model/decoded-value.js';
 import { fromEditable, toEditable } from '../../model/editable-text.js';
 import { Writer } from '../../model/writer.js';
-import { createConflictView } from './conflict-view.js';
+import { createConflictView, createTheirsView } from './conflict-view.js';
 import { createDecodedDownload } from './decoded-download.js';
 import { confirmJson, isJsonDocument } from './json-warning.js';
 
@@ -52,7 +52,8 @@ export class Editor {
     base = h('span', { class: 'quiet' });
     lease = h('p', { class: 'notice', 'data-testid': 'editor-lease' });
     conflict = h('div', { class: 'conflict-slot' });
-    form = h('div', { class: 'editor-form' }, h('div', { class: 'value-notes' }, this.lease, this.notes), this.field, h('div', { class: 'editor-bar' }, this.saveButton,
+    theirs = h('div');
+    form = h('div', { class: 'editor-form' }, h('div', { class: 'value-notes' }, this.lease, this.notes, this.theirs), this.field, h('div', { class: 'editor-bar' }, this.saveButton,
         h('button', { type: 'button', class: 'button', 'data-testid': 'cancel', on: { click: () => void this.#cancel() } }, 'Cancel'), this.base, h('span', { class: 'spacer' }),
         h('label', { class: 'file-label' }, 'Replace with a file: ', this.file)));
     element = h('div', { class: 'editor', on: { keydown: (/** @type {KeyboardEvent} */ event) => this.#key(event) } }, this.conflict, this.form);
@@ -323,6 +324,7 @@ export class Editor {
             value = { encoding: 'text', value: mine };
         }
         this.form.hidden = true;
+        fill(this.theirs);
         const decoded = current && await loadValue(this.app.http, this.path, current);
         const leave = () => {
             fill(this.conflict);
@@ -343,6 +345,13 @@ export class Editor {
             takeTheirs: () => this.done(),
             keepEditing: () => {
                 leave();
+                if (current && typeof decoded?.text === 'string') {
+                    // The user has seen their text, and merges it into the field.
+                    fill(this.theirs, createTheirsView(current.revision, decoded.text));
+                    this.#isEphemeral = current.ephemeral === true;
+                    this.#drawLease(current);
+                    this.#rebase(current.revision);
+                }
                 this.#note('Nothing was saved. Your text is still here.');
                 this.focus();
             },

@@ -196,7 +196,7 @@ export class HistoryView {
         }
         fill(this.diff, createComparisonNotice(before, after) ?? (before.text === null || after.text === null
             ? h('p', { class: 'empty' }, 'A binary value: ',
-            `${base ? bytes(base.length ?? 0) : 'nothing'} before, ${bytes(chosen.length ?? 0)} now.`)
+            `${describeSize(base)} before, ${describeSize(chosen)} now.`, describeBytes(before.inflated ?? before.stored, after.inflated ?? after.stored))
             : createDiffView(before.text, after.text)));
     }
 
@@ -208,6 +208,18 @@ export class HistoryView {
         this.bases.value = others.some((version) => version.revision === this.#base) ? String(this.#base) : '0';
         set(this.bases, 'disabled', others.length === 0);
     }
+}
+
+/** @param {Version | undefined} version */
+const describeSize = (version) => (version?.kind === 'set' ? bytes(version.length ?? 0) : 'nothing');
+
+/** @param {Uint8Array | undefined} before @param {Uint8Array | undefined} after */
+function describeBytes(before, after) {
+    if (!before || before.length !== after?.length) {
+        return '';
+    }
+    const offset = before.findIndex((byte, index) => byte !== after[index]);
+    return offset < 0 ? ' The bytes are the same.' : ` They first differ at offset ${integer(offset)}.`;
 }
 
 /**

@@ -35,9 +35,9 @@ export function openRestore(app, path, revision, done) {
     const dialog = openDialog(`Restore revision ${integer(revision)}?`, h('p', {}, h('code', { class: 'path' }, visible(path))), comparison, note,
         h('div', { class: 'editor-bar' }, button, h('button', { type: 'button', class: 'button', on: { click: () => dialog.close() } }, 'Cancel')));
     dialog.classList.add('wide');
-    void compare();
+    void compare(true);
 
-    async function compare() {
+    async function compare(isFirst = false) {
         button.disabled = true;
         try {
             const [now, then] = await Promise.all([readNow(app, path), read(app, path, { revision })]);
@@ -53,7 +53,12 @@ export function openRestore(app, path, revision, done) {
             fill(comparison, h('p', {}, describeRestore(now, then)),
                 createComparisonNotice(before, after) ?? (before.text === null || after.text === null
                     ? h('p', { class: 'empty' }, 'A binary value.') : createDiffView(before.text, after.text)));
-            button.disabled = now.value !== null && restored !== null && before.text !== null && toBase64(now.value) === toBase64(restored);
+            const isSame = now.value !== null && restored !== null && before.text !== null && toBase64(now.value) === toBase64(restored);
+            if (isFirst && !isSame) {
+                // The node's objections belong beside the comparison, before the user decides.
+                await app.http.change('POST', '/api/restore', {}, { revision, files: [{ path, revision: replaced }], dryRun: true }).catch(tell);
+            }
+            button.disabled = isSame;
         } catch (error) {
             tell(error);
         }

@@ -92,7 +92,7 @@ export class ValueView {
         fill(this.notes,
             value.truncated && h('p', { class: 'notice' }, `Showing only the beginning of ${size(value.length)}. `,
                 h('button', { type: 'button', class: 'button small', on: { click: () => void this.#all() } }, 'Load all')),
-            isText && hasCrlf(contentOf(value)) && h('p', { class: 'notice' }, 'The lines end with CRLF.'),
+            isText && hasCrlf(contentOf(value)) && h('p', { class: 'notice' }, `The lines ${value.truncated ? 'shown here ' : ''}end with CRLF.`),
             hidden > 0 && h('p', { class: 'notice warning' },
                 `${plural(hidden, 'character')} that ${hidden === 1 ? 'is' : 'are'} invisible or would reverse the text ${hidden === 1 ? 'is' : 'are'} marked.`));
     }

@@ -14,7 +14,7 @@ import { badgeOf } from './job-badges.js';
  * @param {import('./job-feed.js').Job} job
  * @returns {import('../../lib/dom.js').Child[]}
  */
-export function describeDetails({ path, status, cron, zone, next, retryAt, running, history }) {
+export function describeDetails({ path, status, cron, zone, next, retryAt, heldRetryAt, running, history }) {
     const thrown = history.find((attempt) => attempt.exception);
     return [
         status === 'canceling' && h('p', { class: 'notice warning' },
@@ -22,6 +22,7 @@ export function describeDetails({ path, status, cron, zone, next, retryAt, runni
         h('p', {}, 'Schedule: ', h('code', {}, visible(cron)), visible(` (${zone}). `),
             next !== undefined && `Next run at ${moment(next)}. `,
             retryAt !== undefined && `Retry at ${moment(retryAt)}. `,
+            heldRetryAt !== undefined && `Retry at ${moment(heldRetryAt)}, once the job is resumed. `,
             h('a', { href: link('tree', path) }, 'State file')),
         running && h('p', {}, 'Running', running.started !== undefined && ` since ${moment(running.started)}`, ' in ',
             h('strong', {}, visible(running.owner)), '.'),

@@ -28,6 +28,7 @@ import { PolledFeed } from '../polled-feed.js';
  * @property {string} [warning]
  * @property {number} [next]
  * @property {number} [retryAt]
+ * @property {number} [heldRetryAt]
  * @property {number} [run] Identifies the run that a cancellation would take.
  * @property {boolean} hasRetry
  * @property {boolean} canRun

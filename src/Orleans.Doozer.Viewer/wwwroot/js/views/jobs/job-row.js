@@ -78,8 +78,7 @@ export class JobRow {
         // A paused job still runs on request, and its status then describes that run.
         set(this.paused, 'hidden', !job.paused || job.status === 'paused');
         set(this.note, 'data-tone', problem === '' ? 'neutral' : 'bad');
-        setText(this.schedule, visibleText(job.cron));
-        set(this.schedule, 'title', visibleText(job.zone));
+        setText(this.schedule, visibleText(`${job.cron} (${job.zone})`));
         this.#drawRuns(job);
         set(this.name, 'aria-expanded', String(isOpen));
         set(this.detailsRow, 'hidden', !isOpen);

@@ -2,7 +2,7 @@
 // The jobs of all applications: when each is due, who runs it, how it ended.
 
 import { arrange } from '../../lib/arrange.js';
-import { h, set } from '../../lib/dom.js';
+import { fill, h, set } from '../../lib/dom.js';
 import { plural } from '../../lib/format.js';
 import { tableHead } from '../../lib/table.js';
 import { visible } from '../../lib/visible.js';
@@ -39,7 +39,8 @@ class JobsView {
     head = tableHead(...COLUMNS, h('span', { class: 'visually-hidden' }, 'Actions'));
     table = h('table', { class: 'plain' });
     card = h('div', { class: 'card jobs dated', hidden: true }, this.table);
-    element = h('div', { class: 'page' }, this.pageHead, this.filter.element, this.card, this.filter.rest);
+    missing = h('p', { class: 'notice warning', hidden: true, 'data-testid': 'missing-job' });
+    element = h('div', { class: 'page' }, this.pageHead, this.missing, this.filter.element, this.card, this.filter.rest);
 
     /** @param {App} app */
     constructor(app) {
@@ -114,6 +115,9 @@ class JobsView {
         jobs.sort((left, right) => Number(this.#linked.includes(right.name)) - Number(this.#linked.includes(left.name)));
         const { unknown } = this.feed;
         this.filter.isPartial = unknown !== '';
+        const missing = unknown === '' && now > 0 && !this.filter.isActive ? this.#linked.filter((name) => !jobs.some((job) => job.name === name)) : [];
+        set(this.missing, 'hidden', missing.length === 0);
+        fill(this.missing, visible(`There is no job ${missing.join(', ')} that you may read. It may have been removed.`));
         if (count === 0 && unknown !== '') {
             this.summary.show(visible(unknown));
         } else if (count === 0 && this.app.session.current.value?.token) {

@@ -51,7 +51,8 @@ export class LockCard {
         arrange(this.places, this.#places, lock.queue, (place) => String(place.revision), () => new Place(), (part, place) => part.draw(place, now, lock.kind === 'election', place.writable ? () => this.free(lock, place) : null));
         const more = lock.count - lock.queue.length;
         set(this.more, 'hidden', more <= 0);
-        setText(this.more, `and ${plural(more, 'other')} behind them`);
+        redraw(this.more, [more, lock.name], () => [
+            h('a', { href: `/locks?${new URLSearchParams({ search: lock.name })}` }, `and ${plural(more, 'other')} behind them`)]);
     }
 }
 

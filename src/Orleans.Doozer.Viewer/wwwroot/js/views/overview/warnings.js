@@ -63,7 +63,7 @@ export class Warnings {
             ...this.#stores.flatMap((store) => describeOtherNodes(store, frame)),
             ...describeSilentNodes(frame),
             ...data,
-            ...this.#describeScope(data.length === 0),
+            ...this.#describeScope(data.length === 0, notices.length > 0),
         ]);
     }
 
@@ -115,9 +115,10 @@ export class Warnings {
 
     /**
      * @param {boolean} isClear Whether no store has a warning about its data, or a part that is unknown.
+     * @param {boolean} hasNotices Whether a node has a notice, which may concern an access token too.
      * @returns {Line[]}
      */
-    #describeScope(isClear) {
+    #describeScope(isClear, hasNotices) {
         if (this.#stores.length === 0) {
             return [remark(`Loading the ${SUBJECT}.`)];
         }
@@ -125,7 +126,7 @@ export class Warnings {
         if (this.app.session.current.value?.token) {
             return [remark(`Only the ${SUBJECT} that this access token may read in the ${stores} are examined.`)];
         }
-        return isClear ? [remark(`No warnings about the ${SUBJECT} of the ${stores}.`)] : [];
+        return isClear ? [remark(`No ${hasNotices ? 'other ' : ''}warnings about the ${SUBJECT} of the ${stores}.`)] : [];
     }
 }
 
@@ -136,8 +137,10 @@ export class Warnings {
  * @returns {Line}
  */
 function describeWarning({ kind, name, problem }, before, prefix) {
+    // The list starts with the blocked and the failed streams, which could hide an overdue one.
+    const search = problem.includes('overdue') ? 'overdue' : name;
     const [label, page, separator] = {
-        provider: ['Streams of the provider', '/streams', ': '],
+        provider: ['Streams of the provider', `/streams?${new URLSearchParams({ search })}`, ': '],
         job: ['Job', `/jobs?${new URLSearchParams({ job: name })}`, ' '],
         token: ['Access token', '/tokens', ' '],
     }[kind];

@@ -26,8 +26,11 @@ class AddressRow {
     problem = h('p', { class: 'notice warning', 'data-testid': 'instance-problem' });
     element = h('tr', {}, h('td', {}, h('span', { class: 'code' }, this.address), this.problem), this.owner, this.age);
 
-    /** @param {FoundFile} file */
-    draw(file) {
+    /**
+     * @param {FoundFile} file
+     * @param {number} now
+     */
+    draw(file, now) {
         const text = file.encoding === 'text' ? visibleText(contentOf(file)) : '(not text)';
         set(this.address, 'href', link('tree', file.path));
         setText(this.address, formatLabel(file) ?? (file.truncated ? `${text}...` : text));
@@ -35,7 +38,7 @@ class AddressRow {
         set(this.problem, 'hidden', problem === '');
         setText(this.problem, problem);
         setText(this.owner, visibleText(file.author ?? 'Unknown'));
-        setText(this.age, file.time === undefined ? 'Unknown' : about(Math.max(Date.now() - file.time, 0)));
+        setText(this.age, file.time === undefined ? 'Unknown' : about(Math.max(now - file.time, 0)));
         set(this.age, 'title', file.time !== undefined && `Announced at ${moment(file.time)}`);
     }
 }
@@ -54,11 +57,12 @@ class ServiceCard {
     /**
      * @param {FoundFile[]} files The files to show.
      * @param {FoundFile[]} all
+     * @param {number} now The node's time, because the browser's clock may be wrong.
      */
-    draw(files, all) {
+    draw(files, all, now) {
         fill(this.name, visibleName([...new Set(all.map(directoryOf))].map(nameOf).join(', ')));
         setText(this.count, plural(new Set(all.map(instanceOf)).size, 'instance'));
-        arrange(this.addresses, this.#rows, files, (file) => file.path, () => new AddressRow(), (row, file) => row.draw(file));
+        arrange(this.addresses, this.#rows, files, (file) => file.path, () => new AddressRow(), (row, file) => row.draw(file, now));
     }
 }
 
@@ -135,7 +139,7 @@ export function create(app) {
             (file) => [nameOf(directoryOf(file)), contentOf(file), file.author].join('\n'),
             (file) => findProblem(file) !== '');
         arrange(page.content, cards, [...Map.groupBy(shown, serviceOf)], ([service]) => service, () => new ServiceCard(),
-            (card, [service, files]) => card.draw(files, services.get(service) ?? []));
+            (card, [service, files]) => card.draw(files, services.get(service) ?? [], app.health.current.value?.at ?? Date.now()));
         if (services.size === 0 && app.session.current.value?.token) {
             page.summary.show('No service that this access token may read is announced.');
             return;

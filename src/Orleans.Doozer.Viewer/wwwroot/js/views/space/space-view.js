@@ -43,7 +43,7 @@ class SpaceView {
     /** @param {import('../../shell/router.js').Route} route */
     show({ path }) {
         this.#path = path;
-        const parent = parentOf(path.split(/[*?]/)[0]);
+        const parent = parentOf(path.replace(/(?<=.)\/$/, '').split(/[*?]/)[0]);
         fill(this.place, path !== ROOT && h('a', { href: spaceLink(parent) }, 'Up'), ' ', visible(path));
         void this.#load();
     }

@@ -135,7 +135,8 @@ function describeTimeout({ name, grain = '' }) {
 function describeFacts({ published, failedAt, due, bytes: size }, now) {
     const when = (/** @type {number} */ time) => `${moment(time)} (${about(Math.max(now - time, 0))} ago)`;
     return [
-        published !== undefined && `published ${when(published)}`,
+        // The store keeps only the time at which a batch was last queued, which a retry renews.
+        published !== undefined && `${due === undefined ? 'queued' : 'scheduled'} ${when(published)}`,
         failedAt !== undefined && `failed ${when(failedAt)}`,
         due !== undefined && `due ${moment(due)}`,
         bytes(size),

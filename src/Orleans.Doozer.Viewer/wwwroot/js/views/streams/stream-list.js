@@ -27,8 +27,10 @@ class ProviderBar {
 
     name = h('span');
     totals = h('span');
+    problem = h('span');
     buttons = h('div', { class: 'stream-actions' });
-    element = h('div', { class: 'card stream-bar', 'data-testid': 'provider' }, h('p', {}, this.name, this.totals), this.buttons);
+    element = h('div', { class: 'card stream-bar', 'data-testid': 'provider' },
+        h('p', {}, this.name, this.totals, this.problem), this.buttons);
 
     /** @param {Repairs} repairs */
     constructor(repairs) {
@@ -45,6 +47,7 @@ class ProviderBar {
         this.#shown = { provider, report };
         redraw(this.name, [], () => ['Provider ', describeProvider(provider)]);
         setText(this.totals, `: ${countBatches(provider.backlog, 'queued')}, ${integer(provider.failed)} failed.`);
+        setText(this.problem, provider.problem === undefined ? '' : ` Warning: ${provider.problem}.`);
         set(this.buttons, 'hidden', !provider.writable || provider.failed === 0);
     }
 
@@ -89,10 +92,14 @@ class StreamRow {
             h('a', { href: linkToStream(report) }, displayName(stream)),
             origin !== '' && h('div', { class: 'quiet' }, visible(origin)),
         ]);
-        redraw(this.status, [status], () => [createBadge(status)]);
+        const isAlsoOverdue = report.overdue > 0 && status !== 'overdue';
+        redraw(this.status, [status, isAlsoOverdue], () => [createBadge(status), isAlsoOverdue && createBadge('overdue')]);
         setText(this.backlog, integer(backlog));
         setText(this.failed, integer(failed));
-        setText(this.scheduled, integer(report.scheduled));
+        redraw(this.scheduled, [report.scheduled, report.nextDue], () => [
+            integer(report.scheduled),
+            report.nextDue !== undefined && h('div', { class: 'quiet' }, `due ${moment(report.nextDue)}`),
+        ]);
         const failure = failedAt === undefined ? '' : `failed ${about(Math.max(now - failedAt, 0))} ago`;
         setText(this.age, age === undefined ? failure : about(age));
         set(this.age, 'title', failedAt !== undefined && `Last failure at ${moment(failedAt)}`);
@@ -118,7 +125,7 @@ export class StreamList {
     /** @param {import('../../main.js').App} app */
     constructor(app) {
         this.app = app;
-        this.filter = new AddressedFilter('Search by stream, subscriber or error', 'Only streams that need attention',
+        this.filter = new AddressedFilter('Search by stream, status, provider, subscriber or error', 'Only streams that need attention',
             () => this.feed.refresh());
         this.feed = createStreamFeed(app.http, this.filter, () => this.#draw());
         this.repairs = new Repairs(app.http, () => this.feed.refresh());

@@ -128,7 +128,7 @@ class TreeView {
             return;
         }
         this.#filterText = text;
-        if (document.activeElement !== this.input) {
+        if (this.#typing === undefined && this.input.value.trim() !== text) {
             this.input.value = this.#route.query.get('filter') ?? '';
         }
         this.#say('');
@@ -179,7 +179,10 @@ class TreeView {
 
     #typed() {
         clearTimeout(this.#typing);
-        this.#typing = setTimeout(() => this.#go({ filter: this.input.value.trim() }, true), TYPING_MS);
+        this.#typing = setTimeout(() => {
+            this.#typing = undefined;
+            this.#go({ filter: this.input.value.trim() }, true);
+        }, TYPING_MS);
     }
 
     #changed() {
