@@ -1,10 +1,11 @@
 using Doozer.Cli.Calls;
+using Doozer.Cli.Checks;
 using Orleans.Doozer;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Copies;
 
-/// <summary>Finds the paths that the cluster would reject, before <c>doozer load</c> writes its first file.</summary>
+/// <summary>Finds the paths that the cluster or the application would reject, before <c>doozer load</c> writes its first file.</summary>
 internal static class LoadChecks
 {
     /// <summary>Verifies that the cluster has raised its limit, if a path is longer than the default allows.</summary>
@@ -38,6 +39,22 @@ internal static class LoadChecks
             {
                 bool[] areMissing = await Task.WhenAll(page.Select(parent => IsMissingAsync(session, parent, cancellationToken)));
                 files.AddRange(page.Where((_, index) => areMissing[index]));
+            }
+        }
+    }
+
+    /// <summary>Reports each storage in which a loaded state may have the unique value of a state that it already has.</summary>
+    internal static async Task CheckUniqueKeysAsync(
+        Session session, List<TreeFile> files, Mistakes mistakes, CancellationToken cancellationToken)
+    {
+        foreach (string storage in files.Select(file => OrleansFiles.FindStorage(file.Path)).OfType<string>().Distinct())
+        {
+            if (await session.TryStatAsync(OrleansFiles.FenceDirectory(storage), cancellationToken) is { IsDirectory: true }
+                && await session.Client.WalkAsync($"{storage}/*/*", default, cancellationToken)
+                    .AnyAsync(file => !OrleansFiles.IsLeftByClear(file.Path, file.Value.Span), cancellationToken))
+            {
+                mistakes.Add($"{storage} has unique keys, so a loaded state may have a value that another grain has taken; check "
+                    + "that the values are free");
             }
         }
     }

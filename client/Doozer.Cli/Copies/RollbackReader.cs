@@ -32,14 +32,15 @@ internal sealed class RollbackReader(Session session, string path, SavedRollback
                 throw denial ?? new ExitException($"{path} does not exist, and did not exist at revision {to}", ExitCode.NoFile);
             }
 
-            return (RollbackPlan.Create(path, current, earlier), now, to);
+            return (RollbackPlan.Create(path, current, earlier, session.Time.GetUtcNow()), now, to);
         }
         catch (ServerErrorException exception)
             when (exception.Code == ServerError.TooLate && target.Revision is { Value: var gone } && saved.Exists(gone))
         {
             (List<string> patterns, _, _) = await ResolveAllAsync(new(new Revision(now), null), now, cancellationToken);
             List<RollbackFile> current = await ReadAsync(patterns, now, cancellationToken);
-            return (RollbackPlan.Create(path, current, await saved.ApplyAsync(current, gone, cancellationToken)), now, gone);
+            List<RollbackFile> earlier = await saved.ApplyAsync(current, gone, cancellationToken);
+            return (RollbackPlan.Create(path, current, earlier, session.Time.GetUtcNow()), now, gone);
         }
     }
 
@@ -85,7 +86,7 @@ internal sealed class RollbackReader(Session session, string path, SavedRollback
         {
             await foreach (SnapshotFile file in new SnapshotReader(session, pattern, revision).ReadFilesAsync(cancellationToken))
             {
-                files.Add(new(file.Path, file.Value.Memory, new(file.Revision), IsEphemeral: file.Lease != 0));
+                files.Add(new(file.Path, file.Value.Memory, new(file.Revision), new(file.Lease)));
             }
         }
 

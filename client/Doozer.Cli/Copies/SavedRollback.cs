@@ -55,7 +55,7 @@ internal sealed class SavedRollback(CliConsole console, StatusReport? node, stri
 
         console.WriteError($"the store no longer has revision {revision}; continuing the rollback that is saved in {name}");
         IEnumerable<RollbackFile> restored = writes.Where(write => write.Kind == (int)WriteKind.Set)
-            .Select(write => new RollbackFile(write.Path, write.Value.Memory, new(revision)));
+            .Select(write => new RollbackFile(write.Path, write.Value.Memory, new(revision), new(write.Lease)));
         return [.. current.ExceptBy(writes.Select(write => write.Path), file => file.Path, StringComparer.Ordinal), .. restored];
     }
 

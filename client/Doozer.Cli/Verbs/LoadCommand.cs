@@ -35,7 +35,8 @@ internal sealed class LoadCommand : Verb
         For appsettings.json, .env, Consul and etcd, use 'doozer import'.
 
           --overwrite  replace existing files
-          --force      skip the checks of encrypted files, of settings and of renamed members;
+          --force      write states into a storage that has unique keys and other states, and
+                       skip the checks of encrypted files, of settings and of renamed members;
                        see 'doozer help put'
 
         {TreeFile.Help}
@@ -69,18 +70,22 @@ internal sealed class LoadCommand : Verb
         var mistakes = new Mistakes();
         var checks = new WriteChecks(session, context.Codec, mistakes);
         var records = new KeptRecords(context.Codec, mistakes);
-        List<TreeFile> missing = await FindAsync(session, checks, records, files, context.Get(Overwrite), cancellationToken);
+        bool overwrite = context.Get(Overwrite);
+        List<TreeFile> missing = await FindAsync(session, checks, records, files, overwrite, cancellationToken);
         await LoadChecks.RequireLengthAsync(session, missing, cancellationToken);
         await LoadChecks.RequireDirectoriesAsync(session, missing, cancellationToken);
         if (!context.Get(Mistakes.Force))
         {
             IEnumerable<PlannedWrite> writes = missing.Select(file => new PlannedWrite(file.Path, file.Value));
             await checks.CheckSettingsAsync(writes, isDeleted: _ => false, cancellationToken);
+            await LoadChecks.CheckUniqueKeysAsync(session, missing, mistakes, cancellationToken);
             mistakes.Enforce(context);
         }
 
         var writer = new BatchWriter(session, bytesMax, context.Console);
-        await writer.WriteAsync(missing, context.Get(Overwrite), cancellationToken);
+
+        // The fences come last, so that the repetition of an interrupted load finds none.
+        await writer.WriteAsync([.. missing.OrderBy(file => OrleansFiles.IsFence(file.Path))], overwrite, cancellationToken);
         int written = missing.Count;
         int same = files.Count - written - records.Count;
         string others = same > 0 ? $"; {same} had the same content already" : "";

@@ -26,7 +26,8 @@ internal sealed class RollbackCommand : Verb
 
     internal override string Details => """
         Makes <path> and the files below it exactly what they were, and prints each change.
-        Files that were created since are deleted. Ephemeral files and /ctl are left alone.
+        Files that were created since are deleted. An expiring file returns with its deadline,
+        unless that has passed. The files of leases and /ctl are left alone.
         A grain's state that was cleared is restored. Orleans' membership tables change only
         if <path> is /orleans or below, which stops the running silos. Stream events change only
         if <path> is /orleans-stream or below, which loses and repeats events.
@@ -38,7 +39,9 @@ internal sealed class RollbackCommand : Verb
           --dry-run    print the changes and write nothing
           --force      allow a part of a transaction, several transactions, the path /, the
                        omission of a file whose place an ephemeral file has, an encrypted
-                       file's return to plaintext, and a setting's other spelling
+                       file's return to plaintext, a setting's other spelling, a state that
+                       may duplicate a unique key, and the deletion of an expiring file
+                       whose earlier value is unknown
 
         Up to 64 files change in one transaction. A larger rollback is not atomic. If a file
         is modified concurrently, it is kept, the command stops, and the exit code is 1.
@@ -99,6 +102,8 @@ internal sealed class RollbackCommand : Verb
         var refusals = new RollbackRefusals(path, new(to), plan, transactions.Count, before, parent)
         {
             DeletedSecrets = splits.Names.ToHashSet(StringComparer.Ordinal),
+            IsInHistory = splits.Complete,
+            RisksUniqueKey = splits.RisksUniqueKey,
         };
         await CheckAsync(context, session, refusals, cancellationToken);
         if (context.Get(DryRun))

@@ -78,7 +78,8 @@ public static class DoozerViewExtensions
         var (storage, client, source, gate) = ViewedState.Find<TState>(services, typeof(TGrain), subject);
         var store = new ClientViewStore(client, gate);
         var rows = new RowProjector(source, store, storage.Codec, new StorageViewStates<TState>(storage), Project);
-        var view = new ViewFollower(subject, source, new(source, store, rows), DoozerClock.Of(services), StartFairlyAsync);
+        var loader = new ViewLoader(source, store, rows) { IsUnique = uniqueName is not null };
+        var view = new ViewFollower(subject, source, loader, DoozerClock.Of(services), StartFairlyAsync);
         storage.Checks.Add(new(view, Project, uniqueName is null ? null : new(uniqueName, view)));
         return view;
 

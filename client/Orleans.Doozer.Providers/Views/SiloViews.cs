@@ -6,6 +6,8 @@ namespace Orleans.Doozer;
 /// <summary>Creates a silo's views at its start, keeps them close to the store, and publishes their gauges.</summary>
 internal sealed partial class SiloViews : ILifecycleParticipant<ISiloLifecycle>, IDisposable
 {
+    private const int LoggedDuplicates = 20;
+
     // Without queries, a view would fall out of the history, and the next query would have to load it again.
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
@@ -68,12 +70,20 @@ internal sealed partial class SiloViews : ILifecycleParticipant<ISiloLifecycle>,
     private async Task FollowAsync(ViewFollower view, CancellationToken stopping)
     {
         var hadProblem = false;
+        var collisions = 0;
         while (!stopping.IsCancellationRequested)
         {
             string? problem = null;
             try
             {
-                problem = view.DescribeUnreadable(await view.CatchUpAsync(stopping).ConfigureAwait(false));
+                var table = await view.CatchUpAsync(stopping).ConfigureAwait(false);
+                problem = view.DescribeUnreadable(table);
+                if (table.Collisions != collisions && view.DescribeDuplicates(table, LoggedDuplicates) is { } duplicates)
+                {
+                    LogDuplicates(_logger, duplicates);
+                }
+
+                collisions = table.Collisions;
             }
             catch (Exception exception) when (exception is DoozerUnavailableException || stopping.IsCancellationRequested)
             {
@@ -109,4 +119,7 @@ internal sealed partial class SiloViews : ILifecycleParticipant<ISiloLifecycle>,
 
     [LoggerMessage(2, LogLevel.Debug, "No round of {View} has completed")]
     private static partial void LogNotCurrent(ILogger logger, Exception exception, string view);
+
+    [LoggerMessage(3, LogLevel.Error, "A unique key is violated: {Duplicates}.")]
+    private static partial void LogDuplicates(ILogger logger, string duplicates);
 }

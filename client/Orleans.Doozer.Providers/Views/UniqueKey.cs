@@ -30,6 +30,15 @@ internal sealed class UniqueKey(string name, ViewFollower view)
     public bool MayTake(object holder, Revision expected, string value) =>
         !_stored.TryGetValue(holder, out var stored) || stored.Value != (expected, value);
 
+    /// <summary>Returns the fence of the value that a write on top of a revision gives up, or null if it keeps or has none.</summary>
+    public string? FindReleasedFence(object holder, StoredState state, Revision expected, string? value)
+    {
+        // A state that has migrated was never read here.
+        var isKnown = _stored.TryGetValue(holder, out var stored) && stored.Value.Revision == expected;
+        var earlier = isKnown ? stored!.Value.Value : view.Table.FindRow(view.Source.NameOf(state.Path))?.Key;
+        return earlier is null || earlier == value ? null : FenceOf(earlier);
+    }
+
     /// <summary>Returns the condition under which a state may have a value, or null if it already has that value.</summary>
     /// <param name="table">A complete table.</param>
     /// <param name="state">The state.</param>
@@ -62,7 +71,8 @@ internal sealed class UniqueKey(string name, ViewFollower view)
             throw new OrleansException($"{failure}, because {view.DescribeUnreadable(table, [unknown])}.");
         }
 
-        var fence = OrleansFiles.FenceFile(view.Source.Files.Root, StableHash.ComputeHash(value) % Fences);
-        return new(fence, CompareKind.NotNewer, table.Revision);
+        return new(FenceOf(value), CompareKind.NotNewer, table.Revision);
     }
+
+    private string FenceOf(string value) => OrleansFiles.FenceFile(view.Source.Files.Root, StableHash.ComputeHash(value) % Fences);
 }

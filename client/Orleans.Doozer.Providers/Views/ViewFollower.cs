@@ -71,6 +71,20 @@ internal sealed class ViewFollower(
         return table.Unreadable.Count > names.Length ? $"{text}. In total, {table.Unreadable.Count} states cannot be read" : text;
     }
 
+    /// <summary>Describes the first pairs of rows that have one key. Returns null if there are none.</summary>
+    public string? DescribeDuplicates(ViewTable table, int limit)
+    {
+        var duplicates = table.FindDuplicates().ToList();
+        if (duplicates.Count == 0)
+        {
+            return null;
+        }
+
+        var pairs = duplicates.Take(limit).Select(static pair => TerminalText.EscapeLine($"{pair.First.Row} and {pair.Other.Row}"));
+        var more = duplicates.Count > limit ? $", and {duplicates.Count - limit} more pairs" : "";
+        return $"{subject} has the same value in the grains {string.Join(", ", pairs)}{more}. Change or clear one of each pair";
+    }
+
     // The source has no timer to release, and a step may still use its token.
     public void Dispose() => _disposed.Cancel();
 

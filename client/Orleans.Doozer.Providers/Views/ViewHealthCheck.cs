@@ -36,24 +36,9 @@ internal sealed class ViewHealthCheck(SiloViews? silo) : IHealthCheck
                 + $"{(long)view.Lag.TotalSeconds} s: {exception.Message}");
         }
 
-        var problem = view.DescribeUnreadable(table, NamedProblems) ?? (isUnique ? DescribeDuplicates(view, table) : null);
+        var problem = view.DescribeUnreadable(table, NamedProblems) ?? (isUnique ? view.DescribeDuplicates(table, NamedProblems) : null);
         return problem is null
             ? HealthCheckResult.Healthy($"{view.Subject} is current, and has {table.Entries.Count} rows")
             : HealthCheckResult.Degraded(problem);
-    }
-
-    private static string? DescribeDuplicates(ViewFollower view, ViewTable table)
-    {
-        var duplicates = table.FindDuplicates().ToList();
-        if (duplicates.Count == 0)
-        {
-            return null;
-        }
-
-        var pairs = duplicates.Take(NamedProblems)
-            .Select(static pair => TerminalText.EscapeLine($"{pair.First.Row} and {pair.Other.Row}"));
-        var more = duplicates.Count > NamedProblems ? $", and {duplicates.Count - NamedProblems} more pairs" : "";
-        return $"{view.Subject} has the same value in the grains {string.Join(", ", pairs)}{more}. "
-            + "Change or clear one of each pair";
     }
 }

@@ -23,6 +23,9 @@ internal sealed class ViewLoader(StateSource source, IViewStore store, RowProjec
     /// <summary>Gets the newest table, which may be incomplete. Any thread may read it.</summary>
     public ViewTable Table => _table;
 
+    /// <inheritdoc cref="ViewTable.IsUnique"/>
+    public bool IsUnique { get; init; }
+
     public bool IsLoaded => _isLoaded;
 
     /// <summary>Catches up, and loads one more page. A load therefore needs only the history since its previous page.</summary>
@@ -59,7 +62,7 @@ internal sealed class ViewLoader(StateSource source, IViewStore store, RowProjec
     private void Restart(ReadStatus now)
     {
         _isLoaded = false;
-        _table = ViewTable.Empty with { Revision = now.Revision };
+        _table = ViewTable.Empty with { Revision = now.Revision, IsUnique = IsUnique };
         _cluster = now.Cluster;
         _after = null;
         _namesByHash.Clear();

@@ -43,6 +43,12 @@ internal sealed record ViewTable
     /// <summary>Gets the names of the unreadable states that could not even be deserialized, and so may hold any value.</summary>
     public ImmutableSortedSet<string> Undecoded { get; private init; } = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
 
+    /// <summary>Gets whether two rows should never have one key.</summary>
+    public bool IsUnique { get; init; }
+
+    /// <summary>Gets how often a row has received a key that another row had. Only a unique table counts that.</summary>
+    public int Collisions { get; private init; }
+
     private ImmutableSortedSet<ViewEntry> ByKey { get; init; } = ImmutableSortedSet.Create<ViewEntry>(KeyOrder);
 
     /// <summary>Returns the table after some changes, in their order.</summary>
@@ -84,14 +90,20 @@ internal sealed record ViewTable
             undecoded = problem is null || isDecoded ? undecoded.Remove(name) : undecoded.Add(name);
         }
 
-        return this with
+        var next = this with
         {
             Entries = entries.ToImmutable(),
             ByKey = byKey.ToImmutable(),
             Unreadable = unreadable.ToImmutable(),
             Undecoded = undecoded,
         };
+        return IsUnique ? next with { Collisions = Collisions + changes.Count(Collides) } : next;
+
+        bool Collides(ViewChange change) =>
+            change.Entry?.Key is { } key && next.Find(key).Skip(1).Any() && FindRow(change.Name)?.Key != key;
     }
+
+    public ViewEntry? FindRow(string name) => Entries.TryGetValue(Probe(name, key: null), out var entry) ? entry : null;
 
     /// <summary>Enumerates the rows that have a key, in the order of their names.</summary>
     public IEnumerable<ViewEntry> Find(string key)

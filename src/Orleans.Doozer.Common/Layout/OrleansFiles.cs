@@ -66,6 +66,9 @@ internal static class OrleansFiles
     /// <summary>Returns the path of a unique key's fence. It is deeper than a state, so no glob of states matches it.</summary>
     public static string FenceFile(string storageDirectory, uint number) => $"{storageDirectory}{FencesSuffix}{number}";
 
+    /// <summary>Returns the directory of a storage's fences, which exists once a unique key has been used there.</summary>
+    public static string FenceDirectory(string storageDirectory) => storageDirectory + FencesSuffix[..^1];
+
     /// <summary>Determines whether a path comes from <see cref="FenceFile"/>.</summary>
     public static bool IsFence(string path) =>
         DoozerPath.IsAtOrBelow(path, States) && path.Contains(FencesSuffix, StringComparison.Ordinal);

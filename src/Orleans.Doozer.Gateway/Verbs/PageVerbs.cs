@@ -170,6 +170,7 @@ internal static class PageVerbs
             Complete = splits.IsComplete,
             BeforeTransaction = splits.BeforeTransaction?.Value ?? 0,
             CommonParent = splits.CommonParent ?? "",
+            RisksUniqueKey = UniqueKeyRisk.Exists(session.Node.History, session.Node.Current, [path], target),
             Names = { secrets.Take(SecretsMax) },
         };
     }

@@ -73,7 +73,7 @@ public sealed record TransactionSplits(bool IsComplete, Revision? BeforeTransact
     }
 
     /// <summary>
-    /// Determines whether a change belongs to an application's data. No rollback restores an ephemeral file, so a transaction
+    /// Determines whether a change belongs to an application's data. No rollback restores a lease's file, so a transaction
     /// is not split by leaving one alone.
     /// </summary>
     private static bool ChangesData(HistoryRecord change)
@@ -83,15 +83,16 @@ public sealed record TransactionSplits(bool IsComplete, Revision? BeforeTransact
             return false;
         }
 
-        return !change.KeepsValue && (change.File.IsPersistent || change.Previous.IsPersistent);
+        return !change.KeepsValue && (IsData(change.File) || IsData(change.Previous));
+
+        // The leader deletes unrelated files together when they expire.
+        bool IsData(StoredFile file) => file.IsPersistent
+            || (Expiry.Contains(file.Lease) && Expiry.TimeOf(file.Lease) > change.Stamp.TimeMs
+                && !OrleansFiles.IsCleared(change.Path, file.Value.Span));
     }
 
-    // Commands such as 'doozer encrypt' write the states of unrelated grains together, but no grain writes another's state.
-    private static bool IsOfAnotherGrain(string file, string path)
-    {
-        var owner = OrleansFiles.FindOwner(path) ?? OrleansFiles.FindOwner(DoozerPath.Combine(path, "state"));
-        return owner is not null && OrleansFiles.FindOwner(file) is { } other && other != owner;
-    }
+    private static bool IsWithinOneGrain(string path) =>
+        (OrleansFiles.FindOwner(path) ?? OrleansFiles.FindOwner(DoozerPath.Combine(path, "state"))) is not null;
 
     private TransactionSplits Add(List<HistoryRecord> transaction, IReadOnlyList<string> paths, Revision target)
     {
@@ -103,8 +104,10 @@ public sealed record TransactionSplits(bool IsComplete, Revision? BeforeTransact
             return this;
         }
 
+        // Commands such as 'doozer encrypt' write unrelated states together, but a grain writes one state at a time.
+        var isRepair = paths.All(IsWithinOneGrain);
         var splits = this;
-        foreach (var change in isInside[false].Where(change => !paths.All(path => IsOfAnotherGrain(change.Path, path))))
+        foreach (var change in isInside[false].Where(change => !isRepair || OrleansFiles.FindOwner(change.Path) is null))
         {
             var parent = splits.CommonParent ?? paths[0];
             while (!DoozerPath.IsAtOrBelow(change.Path, parent) || !paths.All(path => DoozerPath.IsAtOrBelow(path, parent)))
@@ -115,6 +118,11 @@ public sealed record TransactionSplits(bool IsComplete, Revision? BeforeTransact
             splits = splits with { CommonParent = parent };
         }
 
-        return inside[0].Revision > target ? splits : splits with { BeforeTransaction = new(transaction[0].Revision.Value - 1) };
+        if (inside[0].Revision > target || (isRepair && inside.DistinctBy(change => change.Path).Count() == inside.Count))
+        {
+            return splits;
+        }
+
+        return splits with { BeforeTransaction = new(transaction[0].Revision.Value - 1) };
     }
 }

@@ -3,10 +3,14 @@ using Orleans.Doozer.Operations.Writes;
 namespace Orleans.Doozer.Operations.Rollback;
 
 /// <summary>A file in the current state or in the state to return to.</summary>
-internal sealed record RollbackFile(string Path, ReadOnlyMemory<byte> Value, Revision Revision, bool IsEphemeral = false)
+internal sealed record RollbackFile(string Path, ReadOnlyMemory<byte> Value, Revision Revision, LeaseId Lease = default)
 {
     /// <summary>Gets whether the file belongs to a lease's holder. A tombstone has a lease only so that it expires.</summary>
-    public bool IsHeld => IsEphemeral && !OrleansFiles.IsLeftByClear(Path, Value.Span);
+    public bool IsHeld => !Lease.IsNone && !Expiry.Contains(Lease) && !OrleansFiles.IsLeftByClear(Path, Value.Span);
+
+    /// <summary>Determines whether the file is an application's data, and does not expire before a time.</summary>
+    public bool IsDataAt(DateTimeOffset time) =>
+        Lease.IsNone || (Expiry.FindTime(Lease) > time && !OrleansFiles.IsLeftByClear(Path, Value.Span));
 }
 
 /// <summary>One write of a rollback.</summary>
@@ -27,16 +31,19 @@ internal sealed record RollbackChange(string Path, RollbackFile? Current, Rollba
     public bool RestoresPlaintext =>
         Current is not null && Target is not null && PlaintextRule.IsViolated(Current.Value.Span, Target.Value.Span);
 
-    public DoozerWrite Write => Target is null ? new(WriteKind.Delete, Path) : new(WriteKind.Set, Path, Target.Value);
+    public DoozerWrite Write => Target is null ? new(WriteKind.Delete, Path) : new(WriteKind.Set, Path, Target.Value, Target.Lease);
 }
 
 /// <summary>The writes that return some files to an earlier state, for the CLI, the web UI and the HTTP API alike.</summary>
 /// <param name="Changes">The writes. Deletions come first, so that a file can replace a directory, and the reverse.</param>
-/// <param name="Blocked">The writes that are omitted, because an ephemeral file is in their place.</param>
+/// <param name="Blocked">The writes that are omitted, because the file of a lease is in their place.</param>
 internal sealed record RollbackPlan(IReadOnlyList<RollbackChange> Changes, IReadOnlyList<RollbackChange> Blocked)
 {
     /// <summary>The most files in one transaction. Each needs a condition and a write.</summary>
     public const int FilesPerTransaction = DoozerTransaction.MaxParts / 2;
+
+    // The store refuses a deadline that has passed by the time of the write.
+    private static readonly TimeSpan MinRemainingTime = TimeSpan.FromSeconds(10);
 
     /// <summary>Gets whether changes of Orleans' membership tables are omitted.</summary>
     public bool SkipsMembership { get; private init; }
@@ -49,19 +56,21 @@ internal sealed record RollbackPlan(IReadOnlyList<RollbackChange> Changes, IRead
         path == DoozerPath.Root ? [Glob.Everything.Pattern] : [path, DoozerPath.Combine(path, "**")];
 
     /// <summary>
-    /// Compares two states of the same paths. Control files and current ephemeral files are left alone. A file that was ephemeral
-    /// counts as missing, because a restored copy would never expire. The tombstone of a grain's state can be replaced.
+    /// Compares two states of the same paths. Control files and the files of leases are left alone. A file that had a lease, or
+    /// whose deadline has passed, counts as missing. Any other expiring file returns with its deadline. A tombstone can be replaced.
     /// Membership tables change only if <paramref name="path"/> names them, because a silo stops if its table goes back in time.
     /// The same holds for stream events, because a rollback deletes undelivered ones and repeats delivered ones.
     /// </summary>
-    public static RollbackPlan Create(string path, IEnumerable<RollbackFile> current, IEnumerable<RollbackFile> target)
+    public static RollbackPlan Create(
+        string path, IEnumerable<RollbackFile> current, IEnumerable<RollbackFile> target, DateTimeOffset time)
     {
+        var soon = time + MinRemainingTime;
         var now = ByPath(current);
-        var then = ByPath(target.Where(file => !file.IsEphemeral));
+        var then = ByPath(target.Where(file => file.IsDataAt(soon)));
         var ephemeral = now.Values.Where(file => file.IsHeld).Select(file => file.Path).ToHashSet(StringComparer.Ordinal);
         var occupied = ephemeral.SelectMany(SelfAndAncestors).ToHashSet(StringComparer.Ordinal);
         var changes = now.Values
-            .Where(file => !file.IsEphemeral && !then.ContainsKey(file.Path))
+            .Where(file => file.IsDataAt(soon) && !then.ContainsKey(file.Path))
             .Select(file => new RollbackChange(file.Path, file, null))
             .ToList();
         var blocked = new List<RollbackChange>();
@@ -72,7 +81,7 @@ internal sealed record RollbackPlan(IReadOnlyList<RollbackChange> Changes, IRead
             {
                 blocked.Add(new(file.Path, existing, file));
             }
-            else if (existing is null or { IsEphemeral: true } || !existing.Value.Span.SequenceEqual(file.Value.Span))
+            else if (existing?.Lease != file.Lease || !existing.Value.Span.SequenceEqual(file.Value.Span))
             {
                 changes.Add(new(file.Path, existing, file));
             }

@@ -19,6 +19,12 @@ internal sealed record RollbackRefusals(
     /// <summary>Gets the files that were plaintext at the target, and were encrypted when they were deleted.</summary>
     public required IReadOnlySet<string> DeletedSecrets { get; init; }
 
+    /// <summary>Gets whether the history has every change since the target, and not only the versions.</summary>
+    public required bool IsInHistory { get; init; }
+
+    /// <summary>Gets whether an undone write may have given up a unique value.</summary>
+    public required bool RisksUniqueKey { get; init; }
+
     /// <summary>Names the first of some files, and counts the others.</summary>
     public static string Name(IReadOnlyList<string> paths)
     {
@@ -38,13 +44,26 @@ internal sealed record RollbackRefusals(
         if (commonParent is { } parent)
         {
             yield return $"a transaction after revision {target} also changed files outside {files}, so only a part of that is "
-                + $"undone; {parent} contains all of them";
+                + $"undone; choose {parent}, which contains all of them";
         }
     }
 
     /// <summary>Describes the restore of files to their plaintext.</summary>
     public static string DescribeExposure(IReadOnlyList<string> paths) =>
         $"the encrypted value of {Name(paths)} returns to plaintext; choose a later target, or run 'doozer encrypt' afterward";
+
+    /// <summary>Describes the restore of states that may have given up a unique value, or returns null if it has none.</summary>
+    public static string? DescribeDuplication(IEnumerable<RollbackChange> changes)
+    {
+        var restored = changes.Where(static change => change.Target is not null && OrleansFiles.FindOwner(change.Path) is not null);
+        if (restored.Select(static change => change.Path).ToList() is not [_, ..] states)
+        {
+            return null;
+        }
+
+        return $"{Name(states)} may get a unique value back that another grain has taken since; check that it is free, or "
+            + "change the state through the application";
+    }
 
     /// <summary>Lists each cause with its remedy. A rollback that changes nothing has none.</summary>
     public IEnumerable<string> List()
@@ -74,6 +93,18 @@ internal sealed record RollbackRefusals(
         {
             var blocked = Name([.. Plan.Blocked.Select(static change => change.Path)]);
             yield return $"{blocked} cannot be restored, because an ephemeral file is in its place; wait until that is gone";
+        }
+
+        if (RisksUniqueKey && DescribeDuplication(Plan.Changes) is { } duplication)
+        {
+            yield return duplication;
+        }
+
+        var expiring = Plan.Changes.Where(static change => change is { Target: null, Current.Lease.IsNone: false });
+        if (!IsInHistory && expiring.Select(static change => change.Path).ToList() is [_, ..] unknown)
+        {
+            yield return $"{Name(unknown)} would be deleted, because the versions do not have the earlier values of expiring "
+                + "files; choose a later target, or a smaller directory";
         }
 
         var exposing = Plan.Changes.Where(change => change.RestoresPlaintext || DeletedSecrets.Contains(change.Path));

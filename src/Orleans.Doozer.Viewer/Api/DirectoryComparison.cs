@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Operations.Rollback;
 using Orleans.Doozer.Runtime.Requests;
@@ -35,6 +36,9 @@ internal sealed class DirectoryComparison
 
     public required TransactionSplits Splits { get; init; }
 
+    /// <inheritdoc cref="RollbackRefusals.RisksUniqueKey"/>
+    public required bool RisksUniqueKey { get; init; }
+
     /// <summary>Gets the <see cref="DeletedSecrets"/>.</summary>
     public required IReadOnlySet<string> Secrets { get; init; }
 
@@ -62,10 +66,16 @@ internal sealed class DirectoryComparison
         var baseline = from >= serving.Store.Status.OldestRevision
             ? await StoreReader.ReadAsync(serving, path, from.Value, cancellationToken)
             : null;
+        if (baseline is null)
+        {
+            AddExpiringFiles(changed, view.Walk(FilesBelow(path)).Where(file => file.Revision > from && token.Shows(file.Path)));
+        }
+
         var plan = RollbackPlan.Create(
             path,
             ToFiles(changed.Keys.Select(view.GetEntry), view),
-            ToFiles(changed.Values.Select(static file => file.First.Previous), baseline));
+            ToFiles(changed.Values.Select(static file => file.First.Previous), baseline),
+            context.RequestServices.GetRequiredService<TimeProvider>().GetUtcNow());
         var oldest = changed.Values.Select(static file => file.First).MinBy(static change => change.Revision);
 
         // The files within the path return to a state that they once had, so only the others can take a setting's place.
@@ -91,6 +101,7 @@ internal sealed class DirectoryComparison
                 && new StoreVersions(view).WouldEvict(path, from, plan.Changes.Select(static change => change.Path)),
             BeforeTransaction = before,
             Splits = splits,
+            RisksUniqueKey = UniqueKeyRisk.Exists(serving.Store.History, view, [path], from),
             Secrets = DeletedSecrets.Find(serving.Store.History, view, [path], from).ToHashSet(StringComparer.Ordinal),
             OtherSpellings = [.. spellings],
         };
@@ -114,6 +125,8 @@ internal sealed class DirectoryComparison
         var refusals = new RollbackRefusals(Path, From, Plan, Transactions.Count, Splits.BeforeTransaction, Splits.CommonParent)
         {
             DeletedSecrets = Secrets,
+            IsInHistory = Splits.IsComplete,
+            RisksUniqueKey = RisksUniqueKey,
         };
         var listed = refusals.List().Concat(OtherSpellings.Take(RollbackRefusals.NamedFiles));
         return OtherSpellings.Count > RollbackRefusals.NamedFiles
@@ -218,9 +231,18 @@ internal sealed class DirectoryComparison
         return (from, changed);
     }
 
+    private static void AddExpiringFiles(Dictionary<string, ChangedFile> changed, IEnumerable<DoozerEntry> files)
+    {
+        foreach (var file in files.Where(static file => file.ExpiresAt is not null))
+        {
+            var change = new DoozerEvent(DoozerEventKind.Set, file.Path, file.Value, file.Revision, Previous: null);
+            changed.TryAdd(file.Path, new(change, change));
+        }
+    }
+
     private static IEnumerable<RollbackFile> ToFiles(IEnumerable<DoozerEntry?> entries, StoreView? leases) => entries
         .OfType<DoozerEntry>()
-        .Select(file => new RollbackFile(file.Path, file.Value, file.Revision, leases?.LeaseOf(file.Path).IsNone == false));
+        .Select(file => new RollbackFile(file.Path, file.Value, file.Revision, leases?.LeaseOf(file.Path) ?? default));
 
     private readonly record struct ChangedFile(DoozerEvent First, DoozerEvent Last);
 }

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Routing;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Operations.Rollback;
 using Orleans.Doozer.Operations.Writes;
+using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Viewer.Access;
 
 namespace Orleans.Doozer.Viewer.Api;
@@ -38,6 +39,9 @@ internal sealed class WriteRoutes(ViewerNode node)
         var change = new FileChange(file, body.Revision, value, LeaseRoutes.Choose(body.Lease, body.Ttl));
         if (body.Edit == true)
         {
+            // The user has asked for a write, so that denial comes first.
+            var write = new DoozerTransaction([], [new(WriteKind.Set, file)], []);
+            TokenAuthorization.Require(TokenAuthorization.CallerOf(context).Token?.Authorize(write, []));
             context.RequireRead(file);
             var view = await serving.Store.ReadAsync(DoozerRead.Linearizable, context.RequestAborted);
             if (change.Lease.IsNone && view.GetEntry(file) is { } edited && edited.Revision.Value == body.Revision
@@ -217,6 +221,12 @@ internal sealed class WriteRoutes(ViewerNode node)
             RequireSafeRestore(serving, view, changes, new(body.Revision));
         }
 
+        if (body.DryRun == true)
+        {
+            await TypedResults.Json(new WriteResult(view.Revision.Value), ViewerJson.Shapes.WriteResult).ExecuteAsync(context);
+            return;
+        }
+
         // Deletions come first, so that a file can replace a directory, and the reverse.
         var ordered = changes.OrderBy(static change => change.Target is not null).ToList();
         await WriteAllAsync(
@@ -232,6 +242,12 @@ internal sealed class WriteRoutes(ViewerNode node)
         if (DeletedSecrets.Find(serving.Store.History, view, paths, target).Intersect(paths).ToList() is [_, ..] exposed)
         {
             refusals.Add(RollbackRefusals.DescribeExposure(exposed));
+        }
+
+        if (UniqueKeyRisk.Exists(serving.Store.History, view, paths, target)
+            && RollbackRefusals.DescribeDuplication(changes) is { } duplication)
+        {
+            refusals.Add(duplication);
         }
 
         if (refusals.Count > 0)

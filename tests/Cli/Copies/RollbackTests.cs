@@ -54,7 +54,7 @@ public sealed class RollbackTests : IAsyncLifetime
     [InlineData("/config", 0, null)]
     [InlineData("/config", 1, "is inside a transaction")]
     [InlineData("/config", 2, null)]
-    [InlineData("/config/ann", 0, "/config contains")]
+    [InlineData("/config/ann", 0, "choose /config, which")]
     [InlineData("/config/ann", 2, null)]
     public async Task Rollback_UndoesAPartOfATransaction_NeedsForce(string path, int offset, string? refusal)
     {
@@ -241,12 +241,13 @@ public sealed class RollbackTests : IAsyncLifetime
         var plan = RollbackPlan.Create(
             DoozerPath.Root,
             [At("/a", isEphemeral: true), At("/b/lock", isEphemeral: true), At("/ctl/new")],
-            [At("/a/x"), At("/b"), At("/c", isEphemeral: true), At("/ctl/old"), At("/d")]);
+            [At("/a/x"), At("/b"), At("/c", isEphemeral: true), At("/ctl/old"), At("/d")],
+            DateTimeOffset.UnixEpoch);
 
         Assert.Equal("/d", Assert.Single(plan.Changes).Path);
         Assert.Equal(["/a/x", "/b"], plan.Blocked.Select(change => change.Path));
 
-        static RollbackFile At(string path, bool isEphemeral = false) => new(path, default, new(1), isEphemeral);
+        static RollbackFile At(string path, bool isEphemeral = false) => new(path, default, new(1), new(isEphemeral ? 7 : 0));
     }
 
     [Fact]

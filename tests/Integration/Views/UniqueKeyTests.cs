@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Integration.Tests;
 using Orleans.Doozer.Streaming.Tests;
 
@@ -36,6 +37,37 @@ public sealed class UniqueKeyTests : IsolatedStoreTest
         {
             Assert.Equal(25, (await silo.View().QueryAsync()).DistinctBy(row => row.Text).Count());
         }
+    }
+
+    [Theory]
+    [InlineData("same", false)]
+    [InlineData(null, true)]
+    [InlineData("cleared", true)]
+    public async Task Write_KeepsOrGivesUpItsValue_WritesAFenceOnlyForTheLatter(string? next, bool writesFence)
+    {
+        using var host = await ViewApplication.StartAsync(Store.Client);
+        await host.Services.WriteAsync("ann", "same");
+        var before = await Store.Client.RevisionAsync();
+
+        await host.Services.WriteAsync("ann", next == "cleared" ? null : new Box { Text = next, Value = 1 });
+
+        var written = Store.Client.WalkAsync("/grain/**").Where(file => file.Revision > before);
+        Assert.Equal(writesFence, await written.AnyAsync(file => OrleansFiles.IsFence(file.Path)));
+    }
+
+    [Fact]
+    public async Task Silo_AnOperatorHasDuplicatedAValue_LogsBothGrains()
+    {
+        using var log = new LogLines();
+        using var host = await ViewApplication.StartAsync(Store.Client, silo => silo.AddDoozerGrainStorageAsDefault()
+            .AddViews<NamedStateGrain>().ConfigureLogging(logging => logging.AddProvider(log)));
+        var silo = host.Services;
+        await silo.WriteAsync("ann", "secret");
+
+        await Store.Client.CreateAsync(silo.PathOf("bob"), (await Store.Client.GetAsync(silo.PathOf("ann")))!.Value);
+
+        await log.UntilAsync(line => line.Contains("namedstate/ann and namedstate/bob", StringComparison.Ordinal));
+        Assert.DoesNotContain(log.All, line => line.Contains("secret", StringComparison.Ordinal));
     }
 
     [Fact]

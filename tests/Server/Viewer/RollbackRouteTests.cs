@@ -74,7 +74,7 @@ public sealed class RollbackRouteTests(OneNode one) : IAsyncLifetime
         await AccessTests.RequireRefusalAsync(refused, HttpStatusCode.Conflict, "force");
 
         var warning = Assert.Single(comparison.GetProperty("warnings").EnumerateArray()).GetString();
-        Assert.Contains($"{_path} contains", warning, StringComparison.Ordinal);
+        Assert.Contains($"choose {_path}, which", warning, StringComparison.Ordinal);
         Assert.Equal(2, await CountDifferencesAsync(revision));
         using var forced = await RollBackAsync(new { path, revision, force = true });
         Assert.Equal(1, await CountDifferencesAsync(revision));

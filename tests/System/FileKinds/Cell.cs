@@ -33,7 +33,12 @@ internal sealed class Cell
     {
         Clusters = clusters;
         _kind = kind;
-        _storage = kind == FileKind.Versioned ? TwoClusters.VersionedStorage : TwoClusters.Storage;
+        _storage = kind switch
+        {
+            FileKind.Versioned => TwoClusters.VersionedStorage,
+            FileKind.UniqueKey => TwoClusters.KeyedStorage,
+            _ => TwoClusters.Storage,
+        };
         var number = Interlocked.Increment(ref _cells);
         var storage = OrleansFiles.StorageDirectory(clusters.Service, _storage);
         _grain = GrainId.Create("account", $"{number}-a");
@@ -239,6 +244,8 @@ internal sealed class Cell
             FileKind.Compressed => RunAsync("put", "--compress", Path, Now),
             FileKind.Cleared => ChangeStateAsync(null),
             FileKind.InTransaction => Client.Transaction().Set(Path, Now).Set(_partner, Now).CommitAsync(),
+            FileKind.UniqueKey =>
+                Client.Transaction().Set(OrleansFiles.FenceFile(DoozerPath.Parent(Directory), 1), "").Set(Path, Now).CommitAsync(),
             _ => Client.SetAsync(Path, Now, Revision.Clobber),
         });
     }
@@ -266,6 +273,7 @@ internal sealed class Cell
             FileKind.Compressed => file.Value.Length < Now.Length
                 && file.DecodeValue(EncryptionKeys.Parse(Clusters.Keys)).Length == Now.Length,
             FileKind.Cleared => OrleansFiles.IsCleared(Path, file.Value.Span) && file.ExpiresAt is not null,
+            FileKind.UniqueKey => file.Text != Earlier,
             _ => view.GetEntry(_partner) is { } partner && (partner.Text == Earlier) == (file.Text == Earlier),
         };
     }

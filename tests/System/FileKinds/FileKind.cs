@@ -13,4 +13,7 @@ internal enum FileKind
 
     /// <summary>The file was last written together with a file in another directory.</summary>
     InTransaction,
+
+    /// <summary>The file's last write gave up a unique value, which another grain may have taken since.</summary>
+    UniqueKey,
 }

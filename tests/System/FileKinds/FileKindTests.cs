@@ -21,73 +21,73 @@ public sealed class FileKindTests(TwoClusters clusters) : IClassFixture<TwoClust
     //   N  as G, and the output notes that the expiring file is in no text copy
     private static readonly Dictionary<string, (string Outcomes, Func<Cell, Task> Run)> Rows = new()
     {
-        ["doozer backup, doozerd restore"] = ("KGKKKKKK", Copies.RestoreAsync),
-        ["doozerd recover"] = ("KGKKKKKK", Copies.RecoverAsync),
-        ["doozerd dump, doozer load"] = ("KGNKKCGK", Copies.DumpBackupAsync),
-        ["doozer dump, doozer load"] = ("KGNKKCGK", Copies.DumpAsync),
-        ["doozer export, doozer import"] = ("KGNKRCGK", Copies.ExportAsync),
+        ["doozer backup, doozerd restore"] = ("KGKKKKKKK", Copies.RestoreAsync),
+        ["doozerd recover"] = ("KGKKKKKKK", Copies.RecoverAsync),
+        ["doozerd dump, doozer load"] = ("KGNKKCGKK", Copies.DumpBackupAsync),
+        ["doozer dump, doozer load"] = ("KGNKKCGKK", Copies.DumpAsync),
+        ["doozer export, doozer import"] = ("KGNKRCGKK", Copies.ExportAsync),
 
-        ["doozer load of the same value"] = ("URRRRURU", cell => cell.PipeAsync(cell.Line(Cell.Now), "load")),
+        ["doozer load of the same value"] = ("URRRRURUU", cell => cell.PipeAsync(cell.Line(Cell.Now), "load")),
         ["doozer load --overwrite of the same value"] =
-            ("UCCRCUCU", cell => cell.PipeAsync(cell.Line(Cell.Now), "load", "--overwrite")),
-        ["doozer load --overwrite"] = ("KCCRCKCK", cell => cell.PipeAsync(cell.Line(Cell.Next), "load", "--overwrite")),
-        ["doozer import of the same value"] = ("URRURURU", cell => ImportAsync(cell, Cell.Now)),
-        ["doozer import --encrypt of the same value"] = ("CRRUCKRK", cell => ImportAsync(cell, Cell.Now, "--encrypt", "**")),
-        ["doozer import --overwrite of the same value"] = ("UCCUCUCU", cell => ImportAsync(cell, Cell.Now, "--overwrite")),
-        ["doozer import --overwrite"] = ("KCCKCKCK", cell => ImportAsync(cell, Cell.Next, "--overwrite")),
-        ["doozer import --prune"] = ("GUUGGKUG", cell =>
-            cell.PipeAsync("""{"other":"1"}""", "import", "-", "--prefix", cell.Directory, "--prune", "--force")),
-        ["doozer encrypt"] = ("CUKUCKUK", cell => cell.RunAsync("encrypt", cell.Glob)),
-        ["doozer encrypt --keep-compression"] = ("CUKUKKUK", cell => cell.RunAsync("encrypt", cell.Glob, "--keep-compression")),
-        ["doozer encrypt --undo"] = ("UUUCCUUU", cell => cell.RunAsync("encrypt", cell.Glob, "--undo")),
-        ["doozer touch"] = ("KKKKKKKK", cell => cell.RunAsync("touch", cell.Path)),
-        ["doozer put"] = ("KCCRCKCK", cell => cell.RunAsync("put", cell.Path, Cell.Next)),
-        ["doozer set"] = ("KCCRCKCK", cell => cell.RunAsync("set", cell.Path, $"{cell.Before.Revision}", Cell.Next)),
-        ["doozer add"] = ("RRRRRRRR", cell => cell.RunAsync("add", cell.Path, Cell.Next)),
-        ["doozer txn"] = ("KCCRCKCK", cell => cell.PipeAsync($"set {cell.Line(Cell.Next)}", "txn")),
-        ["doozer del"] = ("GGGGGKGG", cell => cell.RunAsync("del", cell.Path, $"{cell.Before.Revision}")),
-        ["doozer rm"] = ("GGGGGKGG", cell => cell.RunAsync("rm", cell.Path)),
-        ["doozer rm --recursive"] = ("GUNGGKUG", cell => cell.RunAsync("rm", "--recursive", cell.Directory)),
-        ["doozer delall"] = ("GUNGGKUG", cell => cell.RunAsync("delall", cell.Glob)),
-        ["doozer delall --older-than"] = ("GUNGGKUG", cell => cell.DeleteByAgeAsync(cell.Glob)),
-        ["doozer lease end"] = ("UGUUUUUU", cell => cell.RunAsync("lease", "end", $"{cell.Lease}")),
-        ["doozer versions purge"] = ("UUUUUCUU", cell => cell.RunAsync("versions", "purge", cell.Directory, "--force")),
-        ["doozer rollback"] = ("KRRRCKCR", cell => cell.RunAsync("rollback", cell.Directory, "--to", $"{cell.First}")),
-        ["doozer rollback of a deletion"] = ("KGGKKKGK", async cell =>
+            ("UCCRCUCUU", cell => cell.PipeAsync(cell.Line(Cell.Now), "load", "--overwrite")),
+        ["doozer load --overwrite"] = ("KCCRCKCKK", cell => cell.PipeAsync(cell.Line(Cell.Next), "load", "--overwrite")),
+        ["doozer import of the same value"] = ("URRURURUU", cell => ImportAsync(cell, Cell.Now)),
+        ["doozer import --encrypt of the same value"] = ("CRRUCKRKC", cell => ImportAsync(cell, Cell.Now, "--encrypt", "**")),
+        ["doozer import --overwrite of the same value"] = ("UCCUCUCUU", cell => ImportAsync(cell, Cell.Now, "--overwrite")),
+        ["doozer import --overwrite"] = ("KCCKCKCKK", cell => ImportAsync(cell, Cell.Next, "--overwrite")),
+        ["doozer import --prune"] = ("GUUGGKUGG", cell =>
+            cell.PipeAsync("""{"other":"1"}""", "import", "-", "--prefix", cell.Directory, "--prune-all")),
+        ["doozer encrypt"] = ("CUKUCKUKC", cell => cell.RunAsync("encrypt", cell.Glob)),
+        ["doozer encrypt --keep-compression"] = ("CUKUKKUKC", cell => cell.RunAsync("encrypt", cell.Glob, "--keep-compression")),
+        ["doozer encrypt --undo"] = ("UUUCCUUUU", cell => cell.RunAsync("encrypt", cell.Glob, "--undo")),
+        ["doozer touch"] = ("KKKKKKKKK", cell => cell.RunAsync("touch", cell.Path)),
+        ["doozer put"] = ("KCCRCKCKK", cell => cell.RunAsync("put", cell.Path, Cell.Next)),
+        ["doozer set"] = ("KCCRCKCKK", cell => cell.RunAsync("set", cell.Path, $"{cell.Before.Revision}", Cell.Next)),
+        ["doozer add"] = ("RRRRRRRRR", cell => cell.RunAsync("add", cell.Path, Cell.Next)),
+        ["doozer txn"] = ("KCCRCKCKK", cell => cell.PipeAsync($"set {cell.Line(Cell.Next)}", "txn")),
+        ["doozer del"] = ("GGGGGKGGG", cell => cell.RunAsync("del", cell.Path, $"{cell.Before.Revision}")),
+        ["doozer rm"] = ("GGGGGKGGG", cell => cell.RunAsync("rm", cell.Path)),
+        ["doozer rm --recursive"] = ("GUNGGKUGG", cell => cell.RunAsync("rm", "--recursive", cell.Directory)),
+        ["doozer delall"] = ("GUNGGKUGG", cell => cell.RunAsync("delall", cell.Glob)),
+        ["doozer delall --older-than"] = ("GUNGGKUGG", cell => cell.DeleteByAgeAsync(cell.Glob)),
+        ["doozer lease end"] = ("UGUUUUUUU", cell => cell.RunAsync("lease", "end", $"{cell.Lease}")),
+        ["doozer versions purge"] = ("UUUUUCUUU", cell => cell.RunAsync("versions", "purge", cell.Directory, "--force")),
+        ["doozer rollback"] = ("KRRRCKCRK", cell => cell.RunAsync("rollback", cell.Directory, "--to", $"{cell.First}")),
+        ["doozer rollback of a deletion"] = ("KGGKKKGKK", async cell =>
             await cell.RunAsync("rollback", cell.Directory, "--to", $"{await cell.DeleteAsync()}")),
-        ["doozer rollback past a deletion"] = ("KCCRCKCR", AfterDeletion(cell =>
+        ["doozer rollback past a deletion"] = ("KCCRCKCRK", AfterDeletion(cell =>
             cell.RunAsync("rollback", cell.Directory, "--to", $"{cell.First}"))),
 
-        ["PUT /api/file"] = ("KCCRCKCK", cell => PutAsync(cell, edit: false)),
-        ["PUT /api/file as an edit"] = ("KKKRCKCK", cell => PutAsync(cell, edit: true)),
-        ["PUT /api/raw"] = ("KCCRCKCK", cell => cell.SendAsync(HttpMethod.Put, $"/api/raw?{cell.Query}", Cell.Next)),
-        ["DELETE /api/file"] = ("GGGGGKGG", cell => cell.SendAsync(HttpMethod.Delete, $"/api/file?{cell.Query}")),
-        ["DELETE /api/lease"] = ("UGUUUUUU", cell => cell.SendAsync(HttpMethod.Delete, $"/api/lease?lease={cell.Lease}")),
-        ["POST /api/transaction"] = ("KCCRCKCK", cell => cell.PostAsync(
+        ["PUT /api/file"] = ("KCCRCKCKK", cell => PutAsync(cell, edit: false)),
+        ["PUT /api/file as an edit"] = ("KKKRCKCKK", cell => PutAsync(cell, edit: true)),
+        ["PUT /api/raw"] = ("KCCRCKCKK", cell => cell.SendAsync(HttpMethod.Put, $"/api/raw?{cell.Query}", Cell.Next)),
+        ["DELETE /api/file"] = ("GGGGGKGGG", cell => cell.SendAsync(HttpMethod.Delete, $"/api/file?{cell.Query}")),
+        ["DELETE /api/lease"] = ("UGUUUUUUU", cell => cell.SendAsync(HttpMethod.Delete, $"/api/lease?lease={cell.Lease}")),
+        ["POST /api/transaction"] = ("KCCRCKCKK", cell => cell.PostAsync(
             "/api/transaction",
             new { changes = new[] { new { path = cell.Path, revision = cell.Before.Revision.Value, value = Cell.Next } } })),
-        ["POST /api/restore of the named file"] = ("KRRRCKCR", cell => RestoreAsync(cell, cell.First, cell.Before.Revision)),
-        ["POST /api/restore of a deletion"] = ("KRRKKKRK", async cell =>
+        ["POST /api/restore of the named file"] = ("KRRRCKCRK", cell => RestoreAsync(cell, cell.First, cell.Before.Revision)),
+        ["POST /api/restore of a deletion"] = ("KRRKKKRKK", async cell =>
             await RestoreAsync(cell, await cell.DeleteAsync(), Revision.Missing)),
-        ["POST /api/rollback"] = ("KRRRCKCR", cell =>
+        ["POST /api/rollback"] = ("KRRRCKCRK", cell =>
             cell.PostAsync("/api/rollback", new { path = cell.Directory, revision = cell.First.Value })),
-        ["POST /api/rollback of a deletion"] = ("KGGKKKGK", async cell =>
+        ["POST /api/rollback of a deletion"] = ("KGGKKKGKK", async cell =>
             await cell.PostAsync("/api/rollback", new { path = cell.Directory, revision = (await cell.DeleteAsync()).Value })),
-        ["POST /api/restore past a deletion"] = ("KCCRCKCR", AfterDeletion(cell =>
+        ["POST /api/restore past a deletion"] = ("KCCRCKCRK", AfterDeletion(cell =>
             RestoreAsync(cell, cell.First, Revision.Missing))),
-        ["POST /api/rollback past a deletion"] = ("KCCRCKCR", AfterDeletion(cell =>
+        ["POST /api/rollback past a deletion"] = ("KCCRCKCRK", AfterDeletion(cell =>
             cell.PostAsync("/api/rollback", new { path = cell.Directory, revision = cell.First.Value }))),
 
-        ["IDoozer.SetAsync"] = ("KCCCCKCK", cell => cell.Client.SetAsync(cell.Path, Cell.Next, cell.Before.Revision)),
-        ["WriteKind.Add"] = ("KKKRRKRK", cell => cell.AddAsync()),
-        ["Counter"] = ("KKKRRKRK", cell => cell.AddAsync(new(cell.Client, cell.Path))),
-        ["Counter with a TTL"] = ("KKKRRKRK", cell => cell.AddAsync(new(cell.Client, cell.Path, TimeSpan.FromDays(1)))),
-        ["Counter through a wrapper"] = ("KKKRRKRK", cell => cell.AddAsync(new(Wrapper.Of(cell.Client), cell.Path))),
-        ["Barrier.CloseAsync"] = ("UUUUUUUU", cell => new Barrier(cell.Client, cell.Path).CloseAsync()),
-        ["Barrier.OpenAsync"] = ("GGGGGKGG", cell => new Barrier(cell.Client, cell.Path).OpenAsync()),
-        ["Backlog.TakeAsync"] = ("GGGGGKGG", cell => new Backlog(cell.Client, cell.Directory).TakeAsync()),
-        ["grain storage, a write"] = ("KCCKKKCK", cell => cell.ChangeStateAsync(Cell.Next)),
-        ["grain storage, a clear"] = ("CCCCCKKK", cell => cell.ChangeStateAsync(null)),
+        ["IDoozer.SetAsync"] = ("KCCCCKCKK", cell => cell.Client.SetAsync(cell.Path, Cell.Next, cell.Before.Revision)),
+        ["WriteKind.Add"] = ("KKKRRKRKK", cell => cell.AddAsync()),
+        ["Counter"] = ("KKKRRKRKK", cell => cell.AddAsync(new(cell.Client, cell.Path))),
+        ["Counter with a TTL"] = ("KKKRRKRKK", cell => cell.AddAsync(new(cell.Client, cell.Path, TimeSpan.FromDays(1)))),
+        ["Counter through a wrapper"] = ("KKKRRKRKK", cell => cell.AddAsync(new(Wrapper.Of(cell.Client), cell.Path))),
+        ["Barrier.CloseAsync"] = ("UUUUUUUUU", cell => new Barrier(cell.Client, cell.Path).CloseAsync()),
+        ["Barrier.OpenAsync"] = ("GGGGGKGGG", cell => new Barrier(cell.Client, cell.Path).OpenAsync()),
+        ["Backlog.TakeAsync"] = ("GGGGGKGGG", cell => new Backlog(cell.Client, cell.Directory).TakeAsync()),
+        ["grain storage, a write"] = ("KCCKKKCKK", cell => cell.ChangeStateAsync(Cell.Next)),
+        ["grain storage, a clear"] = ("CCCCCKKKC", cell => cell.ChangeStateAsync(null)),
     };
 
     // These change no files, or only those of their own feature, whose suites test them.

@@ -12,6 +12,7 @@ public sealed class TwoClusters : IAsyncLifetime, IDisposable
 {
     internal const string Storage = "plain";
     internal const string VersionedStorage = "versioned";
+    internal const string KeyedStorage = "keyed";
     internal const string EncryptedStorage = "encrypted";
     private const string Secret = "the secret of the HTTP API";
 
@@ -59,6 +60,7 @@ public sealed class TwoClusters : IAsyncLifetime, IDisposable
         options.ConfigureSilo = silo => silo
             .AddDoozerGrainStorage(Storage, Configure)
             .AddDoozerGrainStorage(VersionedStorage, Configure)
+            .AddDoozerGrainStorage(KeyedStorage, Configure)
             .AddDoozerGrainStorage(EncryptedStorage, storage =>
             {
                 storage.Encrypt = true;

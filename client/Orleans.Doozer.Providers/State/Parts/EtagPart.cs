@@ -26,6 +26,9 @@ internal sealed class EtagPart(IDoozer doozer, ValueCodec codec, StoredState sta
     /// <summary>Gets the revision that the current attempt requires of the file.</summary>
     public Revision Expected => _expected!.Value.Revision;
 
+    /// <summary>Gets whether that revision has a state, and not only a tombstone.</summary>
+    public bool ReplacesState => _expected!.Value.HasState;
+
     /// <summary>Gets whether the current attempt encrypts.</summary>
     public bool Encrypts => _encrypts == true;
 

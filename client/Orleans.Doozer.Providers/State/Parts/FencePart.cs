@@ -1,6 +1,6 @@
 namespace Orleans.Doozer;
 
-/// <summary>Checks the values of a state's unique keys, and writes the fence of each value that the state takes.</summary>
+/// <summary>Checks the values of a state's unique keys, and writes the fence of each value that it takes or gives up.</summary>
 /// <param name="doozer">The store.</param>
 /// <param name="etag">Has the state, and the revision that the write replaces.</param>
 /// <param name="holder">Has the caller's ETag.</param>
@@ -47,6 +47,12 @@ internal sealed class FencePart(IDoozer doozer, EtagPart etag, object holder, Li
         {
             draft.AddStorageWrite(new(WriteKind.Set, _fences[index].Path));
         }
+
+        // One fence is enough to show a rollback that the write has changed a key.
+        if (_fences.Count == 0 && FindReleasedFence() is { } released)
+        {
+            draft.AddStorageWrite(new(WriteKind.Set, released));
+        }
     }
 
     public override async ValueTask<bool> RecoverFromConflictAsync(CancellationToken cancellationToken)
@@ -74,6 +80,19 @@ internal sealed class FencePart(IDoozer doozer, EtagPart etag, object holder, Li
         {
             key.Remember(holder, revision, value);
         }
+    }
+
+    private string? FindReleasedFence()
+    {
+        foreach (var (key, value) in values)
+        {
+            if (etag.ReplacesState && key.FindReleasedFence(holder, etag.State, etag.Expected, value) is { } fence)
+            {
+                return fence;
+            }
+        }
+
+        return null;
     }
 
     private async ValueTask<bool> HasMovedAsync(DoozerCompare fence, CancellationToken cancellationToken) =>
