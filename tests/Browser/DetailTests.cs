@@ -13,9 +13,11 @@ public sealed class DetailTests(Browser browser, SharedWritableNode node)
     public async Task Jobs_OneIsPausedAndOneIsMissing_ShowItsZoneItsHeldRetryAndTheAbsence()
     {
         await using var site = await node.VisitAsync(browser);
-        await site.Client.SetAsync("/job/held/state", """
-            { "plan":{"cron":"0 2 * * *","zone":"Europe/Paris"}, "isPaused":true, "retry":{"at":"2020-01-01T03:00:00Z","number":1,
-              "turn":{"first":"2020-01-01T02:00:00Z","due":"2020-01-01T02:00:00Z","count":1,"attempt":1}} }
+        const string Time = "\"2020-01-01T02:00:00Z\"";
+        const string Turn = $$""" "turn":{"first":{{Time}},"due":{{Time}},"count":1,"attempt":1} """;
+        await site.Client.SetAsync("/job/held/state", $$"""
+            { "plan":{"cron":"0 2 * * *","zone":"Europe/Paris"}, "isPaused":true, "retry":{ {{Turn}}, "at":{{Time}}, "number":1 },
+              "last":{ {{Turn}}, "began":{{Time}}, "ended":{{Time}}, "owner":"db1", "error":"no ink" } }
             """);
 
         var page = await site.OpenAsAsync("/jobs?job=held&job=gone");
@@ -24,6 +26,7 @@ public sealed class DetailTests(Browser browser, SharedWritableNode node)
         await Expect(job.Locator("td.code")).ToHaveTextAsync("0 2 * * * (Europe/Paris)");
         await Expect(page.GetByText("once the job is resumed")).ToBeVisibleAsync();
         await Expect(page.GetByTestId("missing-job")).ToContainTextAsync("no job gone ");
+        await site.Client.DeleteAsync("/job/held/state");
     }
 
     [SkippableFact]
@@ -157,12 +160,12 @@ public sealed class DetailTests(Browser browser, SharedWritableNode node)
         await site.Client.SetAsync("/denied/x", "private");
         var token = await site.PermitAsync("denied", [], ["/elsewhere/**"]);
         var page = await site.OpenAsAsync("/tree/denied/x", token.ToString());
-        await Expect(page.GetByText(new Regex("may not read /denied/x(?!/)")).First).ToBeVisibleAsync();
+        await Expect(page.GetByText(new Regex("to read /denied/x$")).First).ToBeVisibleAsync();
 
         await page.GetByTestId("new-file").ClickAsync();
         await page.Locator("dialog input").FillAsync("/denied/y");
         await page.GetByTestId("create").ClickAsync();
 
-        await Expect(page.GetByTestId("new-note")).ToContainTextAsync("may not write /denied/y");
+        await Expect(page.GetByTestId("new-note")).ToContainTextAsync("to write /denied/y");
     }
 }

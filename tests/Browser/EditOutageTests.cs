@@ -61,7 +61,7 @@ public sealed class EditOutageTests(Browser browser, HostedCluster hosted)
         try
         {
             await page.GetByTestId("agree").ClickAsync();
-            await user.Expect("repair-result").ToContainTextAsync("quorum");
+            await Assertions.Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("quorum");
             Assert.DoesNotContain("fresh=false", await page.ContentAsync(), StringComparison.Ordinal);
         }
         finally
@@ -70,7 +70,6 @@ public sealed class EditOutageTests(Browser browser, HostedCluster hosted)
         }
 
         await hosted.Client.RevisionAsync();
-        await page.Batch("Failed").ExactButton(command).ClickAsync();
         await page.GetByTestId("agree").ClickAsync();
 
         await user.Expect("repair-result").ToContainTextAsync("1 batch.");

@@ -62,7 +62,7 @@ public sealed class StreamTests(Browser browser, SharedWritableNode node)
         await site.AddBatchAsync("later", 1, "later 1", "delayed/0032000000000000-0");
         await site.AddBatchAsync("later", 2, "later 1", "delayed/0001000000000000-0");
         var page = await site.OpenAsAsync("/streams");
-        await Expect(page.Stream("later/1").Locator("[data-label=Scheduled]")).ToHaveTextAsync("2");
+        await Expect(page.Stream("later/1").Locator("[data-label=Scheduled]")).ToHaveTextAsync(new Regex("^2due "));
         await page.SaveScreenshotAsync("streams-scheduled");
         await page.Stream("later/1").GetByRole(AriaRole.Link).ClickAsync();
 

@@ -1,5 +1,4 @@
 using Doozer.Cli.Calls;
-using Doozer.Cli.Checks;
 using Orleans.Doozer;
 using Orleans.Doozer.Protocol.Wire;
 
@@ -43,20 +42,23 @@ internal static class LoadChecks
         }
     }
 
-    /// <summary>Reports each storage in which a loaded state may have the unique value of a state that it already has.</summary>
-    internal static async Task CheckUniqueKeysAsync(
-        Session session, List<TreeFile> files, Mistakes mistakes, CancellationToken cancellationToken)
+    /// <summary>Describes each storage in which a loaded state may have the unique value of a state that it already has.</summary>
+    internal static async Task<List<string>> ListKeyRisksAsync(
+        Session session, List<TreeFile> files, CancellationToken cancellationToken)
     {
+        List<string> risks = [];
         foreach (string storage in files.Select(file => OrleansFiles.FindStorage(file.Path)).OfType<string>().Distinct())
         {
             if (await session.TryStatAsync(OrleansFiles.FenceDirectory(storage), cancellationToken) is { IsDirectory: true }
                 && await session.Client.WalkAsync($"{storage}/*/*", default, cancellationToken)
                     .AnyAsync(file => !OrleansFiles.IsLeftByClear(file.Path, file.Value.Span), cancellationToken))
             {
-                mistakes.Add($"{storage} has unique keys, so a loaded state may have a value that another grain has taken; check "
+                risks.Add($"{storage} has unique keys, so a loaded state may have a value that another grain has taken; check "
                     + "that the values are free");
             }
         }
+
+        return risks;
     }
 
     private static async Task<bool> IsMissingAsync(Session session, TreeFile directory, CancellationToken cancellationToken)

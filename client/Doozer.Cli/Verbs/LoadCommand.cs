@@ -78,7 +78,7 @@ internal sealed class LoadCommand : Verb
         {
             IEnumerable<PlannedWrite> writes = missing.Select(file => new PlannedWrite(file.Path, file.Value));
             await checks.CheckSettingsAsync(writes, isDeleted: _ => false, cancellationToken);
-            await LoadChecks.CheckUniqueKeysAsync(session, missing, mistakes, cancellationToken);
+            (await LoadChecks.ListKeyRisksAsync(session, missing, cancellationToken)).ForEach(mistakes.Add);
             mistakes.Enforce(context);
         }
 

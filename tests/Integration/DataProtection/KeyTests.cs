@@ -61,7 +61,7 @@ public abstract class KeyTests(SharedCluster shared)
     public async Task DeleteKeys_OneHasExpired_DeletesItWithItsRevocation()
     {
         await using var instance = await StartAsync();
-        var keys = (IDeletableKeyManager)instance.Services.GetRequiredService<IKeyManager>();
+        var keys = (XmlKeyManager)instance.Services.GetRequiredService<IKeyManager>();
         var current = instance.Services.GetDataProtector("test").Protect("data");
         var expired = keys.CreateNewKey(DateTimeOffset.UtcNow.AddDays(-9), DateTimeOffset.UtcNow.AddDays(-8));
         keys.RevokeKey(expired.KeyId);

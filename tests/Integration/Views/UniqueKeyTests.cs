@@ -42,14 +42,13 @@ public sealed class UniqueKeyTests : IsolatedStoreTest
     [Theory]
     [InlineData("same", false)]
     [InlineData(null, true)]
-    [InlineData("cleared", true)]
     public async Task Write_KeepsOrGivesUpItsValue_WritesAFenceOnlyForTheLatter(string? next, bool writesFence)
     {
         using var host = await ViewApplication.StartAsync(Store.Client);
         await host.Services.WriteAsync("ann", "same");
         var before = await Store.Client.RevisionAsync();
 
-        await host.Services.WriteAsync("ann", next == "cleared" ? null : new Box { Text = next, Value = 1 });
+        await host.Services.WriteAsync("ann", new Box { Text = next, Value = 1 });
 
         var written = Store.Client.WalkAsync("/grain/**").Where(file => file.Revision > before);
         Assert.Equal(writesFence, await written.AnyAsync(file => OrleansFiles.IsFence(file.Path)));

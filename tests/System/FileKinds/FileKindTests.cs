@@ -12,7 +12,7 @@ namespace Orleans.Doozer.SystemTests.FileKinds;
 public sealed class FileKindTests(TwoClusters clusters) : IClassFixture<TwoClusters>
 {
     // Each letter is the outcome for one kind, in the order of FileKind:
-    // plain, leased, expiring, encrypted, compressed, versioned, cleared, in a transaction.
+    // plain, leased, expiring, encrypted, compressed, versioned, cleared, in a transaction, with a unique key.
     //   K  the route copies or changes the file, and keeps its property
     //   U  it succeeds, and leaves the file untouched
     //   R  it refuses, and changes nothing
@@ -30,15 +30,15 @@ public sealed class FileKindTests(TwoClusters clusters) : IClassFixture<TwoClust
         ["doozer load of the same value"] = ("URRRRURUU", cell => cell.PipeAsync(cell.Line(Cell.Now), "load")),
         ["doozer load --overwrite of the same value"] =
             ("UCCRCUCUU", cell => cell.PipeAsync(cell.Line(Cell.Now), "load", "--overwrite")),
-        ["doozer load --overwrite"] = ("KCCRCKCKK", cell => cell.PipeAsync(cell.Line(Cell.Next), "load", "--overwrite")),
+        ["doozer load --overwrite"] = ("KCCRCKCKR", cell => cell.PipeAsync(cell.Line(Cell.Next), "load", "--overwrite")),
         ["doozer import of the same value"] = ("URRURURUU", cell => ImportAsync(cell, Cell.Now)),
-        ["doozer import --encrypt of the same value"] = ("CRRUCKRKC", cell => ImportAsync(cell, Cell.Now, "--encrypt", "**")),
+        ["doozer import --encrypt of the same value"] = ("CRRUCKRKK", cell => ImportAsync(cell, Cell.Now, "--encrypt", "**")),
         ["doozer import --overwrite of the same value"] = ("UCCUCUCUU", cell => ImportAsync(cell, Cell.Now, "--overwrite")),
         ["doozer import --overwrite"] = ("KCCKCKCKK", cell => ImportAsync(cell, Cell.Next, "--overwrite")),
         ["doozer import --prune"] = ("GUUGGKUGG", cell =>
             cell.PipeAsync("""{"other":"1"}""", "import", "-", "--prefix", cell.Directory, "--prune-all")),
-        ["doozer encrypt"] = ("CUKUCKUKC", cell => cell.RunAsync("encrypt", cell.Glob)),
-        ["doozer encrypt --keep-compression"] = ("CUKUKKUKC", cell => cell.RunAsync("encrypt", cell.Glob, "--keep-compression")),
+        ["doozer encrypt"] = ("CUKUCKUKK", cell => cell.RunAsync("encrypt", cell.Glob)),
+        ["doozer encrypt --keep-compression"] = ("CUKUKKUKK", cell => cell.RunAsync("encrypt", cell.Glob, "--keep-compression")),
         ["doozer encrypt --undo"] = ("UUUCCUUUU", cell => cell.RunAsync("encrypt", cell.Glob, "--undo")),
         ["doozer touch"] = ("KKKKKKKKK", cell => cell.RunAsync("touch", cell.Path)),
         ["doozer put"] = ("KCCRCKCKK", cell => cell.RunAsync("put", cell.Path, Cell.Next)),
@@ -52,10 +52,10 @@ public sealed class FileKindTests(TwoClusters clusters) : IClassFixture<TwoClust
         ["doozer delall --older-than"] = ("GUNGGKUGG", cell => cell.DeleteByAgeAsync(cell.Glob)),
         ["doozer lease end"] = ("UGUUUUUUU", cell => cell.RunAsync("lease", "end", $"{cell.Lease}")),
         ["doozer versions purge"] = ("UUUUUCUUU", cell => cell.RunAsync("versions", "purge", cell.Directory, "--force")),
-        ["doozer rollback"] = ("KRRRCKCRK", cell => cell.RunAsync("rollback", cell.Directory, "--to", $"{cell.First}")),
-        ["doozer rollback of a deletion"] = ("KGGKKKGKK", async cell =>
+        ["doozer rollback"] = ("KRCRCKCRR", cell => cell.RunAsync("rollback", cell.Directory, "--to", $"{cell.First}")),
+        ["doozer rollback of a deletion"] = ("KGKKKKGKR", async cell =>
             await cell.RunAsync("rollback", cell.Directory, "--to", $"{await cell.DeleteAsync()}")),
-        ["doozer rollback past a deletion"] = ("KCCRCKCRK", AfterDeletion(cell =>
+        ["doozer rollback past a deletion"] = ("KCCRCKCRR", AfterDeletion(cell =>
             cell.RunAsync("rollback", cell.Directory, "--to", $"{cell.First}"))),
 
         ["PUT /api/file"] = ("KCCRCKCKK", cell => PutAsync(cell, edit: false)),
@@ -66,16 +66,16 @@ public sealed class FileKindTests(TwoClusters clusters) : IClassFixture<TwoClust
         ["POST /api/transaction"] = ("KCCRCKCKK", cell => cell.PostAsync(
             "/api/transaction",
             new { changes = new[] { new { path = cell.Path, revision = cell.Before.Revision.Value, value = Cell.Next } } })),
-        ["POST /api/restore of the named file"] = ("KRRRCKCRK", cell => RestoreAsync(cell, cell.First, cell.Before.Revision)),
-        ["POST /api/restore of a deletion"] = ("KRRKKKRKK", async cell =>
+        ["POST /api/restore of the named file"] = ("KRRRCKCRR", cell => RestoreAsync(cell, cell.First, cell.Before.Revision)),
+        ["POST /api/restore of a deletion"] = ("KRRKKKRKR", async cell =>
             await RestoreAsync(cell, await cell.DeleteAsync(), Revision.Missing)),
-        ["POST /api/rollback"] = ("KRRRCKCRK", cell =>
+        ["POST /api/rollback"] = ("KRCRCKCRR", cell =>
             cell.PostAsync("/api/rollback", new { path = cell.Directory, revision = cell.First.Value })),
-        ["POST /api/rollback of a deletion"] = ("KGGKKKGKK", async cell =>
+        ["POST /api/rollback of a deletion"] = ("KGKKKKGKR", async cell =>
             await cell.PostAsync("/api/rollback", new { path = cell.Directory, revision = (await cell.DeleteAsync()).Value })),
-        ["POST /api/restore past a deletion"] = ("KCCRCKCRK", AfterDeletion(cell =>
+        ["POST /api/restore past a deletion"] = ("KCCRCKCRR", AfterDeletion(cell =>
             RestoreAsync(cell, cell.First, Revision.Missing))),
-        ["POST /api/rollback past a deletion"] = ("KCCRCKCRK", AfterDeletion(cell =>
+        ["POST /api/rollback past a deletion"] = ("KCCRCKCRR", AfterDeletion(cell =>
             cell.PostAsync("/api/rollback", new { path = cell.Directory, revision = cell.First.Value }))),
 
         ["IDoozer.SetAsync"] = ("KCCCCKCKK", cell => cell.Client.SetAsync(cell.Path, Cell.Next, cell.Before.Revision)),
@@ -87,7 +87,7 @@ public sealed class FileKindTests(TwoClusters clusters) : IClassFixture<TwoClust
         ["Barrier.OpenAsync"] = ("GGGGGKGGG", cell => new Barrier(cell.Client, cell.Path).OpenAsync()),
         ["Backlog.TakeAsync"] = ("GGGGGKGGG", cell => new Backlog(cell.Client, cell.Directory).TakeAsync()),
         ["grain storage, a write"] = ("KCCKKKCKK", cell => cell.ChangeStateAsync(Cell.Next)),
-        ["grain storage, a clear"] = ("CCCCCKKKC", cell => cell.ChangeStateAsync(null)),
+        ["grain storage, a clear"] = ("CCCCCKKKK", cell => cell.ChangeStateAsync(null)),
     };
 
     // These change no files, or only those of their own feature, whose suites test them.
@@ -102,7 +102,27 @@ public sealed class FileKindTests(TwoClusters clusters) : IClassFixture<TwoClust
         "POST /api/batch", "POST /api/stream", "POST /api/streams",
     ];
 
+    // The user of these routes asks for a deletion.
+    private static readonly string[] Deletions =
+    [
+        "doozer import --prune", "doozer del", "doozer rm", "doozer rm --recursive", "doozer delall", "doozer delall --older-than",
+        "DELETE /api/file", "Barrier.OpenAsync", "Backlog.TakeAsync",
+    ];
+
     public static TheoryData<string> Routes => [.. Rows.Keys];
+
+    [Fact]
+    public void Table_ApplicationsData_IsNeverLostSilently()
+    {
+        // A lease's file ends with its holder, and a cleared state has no data.
+        var losses =
+            from row in Rows.ExceptBy(Deletions, row => row.Key)
+            from kind in Enum.GetValues<FileKind>().Except([FileKind.Leased, FileKind.Cleared])
+            where row.Value.Outcomes[(int)kind] == 'G'
+            select $"{row.Key}: {kind}";
+
+        Assert.Empty(losses);
+    }
 
     [Fact]
     public async Task Table_EachCommandAndWritingHttpRoute_HasARow()

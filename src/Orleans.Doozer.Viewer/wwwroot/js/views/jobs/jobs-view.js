@@ -115,7 +115,8 @@ class JobsView {
         jobs.sort((left, right) => Number(this.#linked.includes(right.name)) - Number(this.#linked.includes(left.name)));
         const { unknown } = this.feed;
         this.filter.isPartial = unknown !== '';
-        const missing = unknown === '' && now > 0 && !this.filter.isActive ? this.#linked.filter((name) => !jobs.some((job) => job.name === name)) : [];
+        const isComplete = this.feed.outdated === '' && now > 0 && this.feed.list.unexamined === 0 && !this.filter.isActive;
+        const missing = isComplete ? this.#linked.filter((name) => !jobs.some((job) => job.name === name)) : [];
         set(this.missing, 'hidden', missing.length === 0);
         fill(this.missing, visible(`There is no job ${missing.join(', ')} that you may read. It may have been removed.`));
         if (count === 0 && unknown !== '') {

@@ -138,9 +138,9 @@ export class Warnings {
  */
 function describeWarning({ kind, name, problem }, before, prefix) {
     // The list starts with the blocked and the failed streams, which could hide an overdue one.
-    const search = problem.includes('overdue') ? 'overdue' : name;
+    const streams = problem.includes('overdue') ? '/streams?search=overdue' : '/streams';
     const [label, page, separator] = {
-        provider: ['Streams of the provider', `/streams?${new URLSearchParams({ search })}`, ': '],
+        provider: ['Streams of the provider', streams, ': '],
         job: ['Job', `/jobs?${new URLSearchParams({ job: name })}`, ' '],
         token: ['Access token', '/tokens', ' '],
     }[kind];
