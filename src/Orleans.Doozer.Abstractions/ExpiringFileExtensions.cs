@@ -11,7 +11,7 @@ public static class ExpiringFileExtensions
     /// </summary>
     /// <remarks>
     /// The file expires by the store's clock (<see cref="IDoozer.GetTimeAsync"/>), regardless of restarts and changes of leader.
-    /// The leader deletes it shortly after that time. Versions, dumps and rollbacks omit it. A restore or a recovery keeps it
+    /// The leader deletes it shortly after that time. Versions and dumps omit it. A rollback, a restore or a recovery keeps it
     /// with its deadline (<see cref="DoozerEntry.ExpiresAt"/>).
     /// </remarks>
     /// <param name="doozer">The store.</param>

@@ -136,6 +136,22 @@ public sealed class IdentityTests(Browser browser, SharedWritableNode node)
     }
 
     [SkippableFact]
+    public async Task Address_BrowserHasNoStorage_SurvivesAVisitorsReload()
+    {
+        await using var site = await node.VisitAsync(browser);
+        var page = await site.OpenAsync("/tree");
+        await page.AddInitScriptAsync("Storage.prototype.setItem = () => { throw new DOMException('The storage is blocked.'); }");
+        await page.EvaluateAsync("() => sessionStorage.clear()");
+        await page.GotoAsync($"{site.Address}/tree/reloaded?filter=kept");
+        await page.GetByTestId("secret").WaitForAsync();
+
+        await page.ReloadAsync();
+        await page.GetByTestId("secret").WaitForAsync();
+
+        Assert.EndsWith("/tree/reloaded?filter=kept", page.Url, StringComparison.Ordinal);
+    }
+
+    [SkippableFact]
     public async Task Page_ReturnsFromTheBackForwardCache_ShowsNothingUntilItHasLoadedAgain()
     {
         await using var site = await node.VisitAsync(browser);

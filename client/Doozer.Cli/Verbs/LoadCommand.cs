@@ -86,6 +86,11 @@ internal sealed class LoadCommand : Verb
 
         // The fences come last, so that the repetition of an interrupted load finds none.
         await writer.WriteAsync([.. missing.OrderBy(file => OrleansFiles.IsFence(file.Path))], overwrite, cancellationToken);
+        if (context.Get(Mistakes.Force))
+        {
+            await RepairFences.WriteAsync(session, context.Console, missing.Select(file => file.Path), cancellationToken);
+        }
+
         int written = missing.Count;
         int same = files.Count - written - records.Count;
         string others = same > 0 ? $"; {same} had the same content already" : "";

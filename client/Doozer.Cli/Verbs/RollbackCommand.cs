@@ -122,6 +122,11 @@ internal sealed class RollbackCommand : Verb
 
         await CommitAsync(context, session, plan, transactions, to, cancellationToken);
         await context.Output.FlushAsync(cancellationToken);
+        if (splits.RisksUniqueKey)
+        {
+            await RepairFences.WriteAsync(session, context.Console, plan.Changes.Select(change => change.Path), cancellationToken);
+        }
+
         if (plan.Blocked.Count > 0)
         {
             string undo = plan.Changes.Count > 0 ? $", or undo it with --to {from}" : "";

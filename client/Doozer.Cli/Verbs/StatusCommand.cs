@@ -2,7 +2,6 @@ using System.Text;
 using Doozer.Cli.Cluster;
 using Doozer.Cli.CommandLine;
 using Orleans.Doozer;
-using Orleans.Doozer.Operations.Health;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;

@@ -69,6 +69,12 @@ internal static class OrleansFiles
     /// <summary>Returns the directory of a storage's fences, which exists once a unique key has been used there.</summary>
     public static string FenceDirectory(string storageDirectory) => storageDirectory + FencesSuffix[..^1];
 
+    /// <summary>
+    /// Returns the fence that follows a forced rollback or load of a storage's states. Those may give up unique values, which
+    /// undoing them would return.
+    /// </summary>
+    public static string RepairFence(string storageDirectory) => $"{storageDirectory}{FencesSuffix}repair";
+
     /// <summary>Determines whether a path comes from <see cref="FenceFile"/>.</summary>
     public static bool IsFence(string path) =>
         DoozerPath.IsAtOrBelow(path, States) && path.Contains(FencesSuffix, StringComparison.Ordinal);

@@ -14,10 +14,15 @@ public static class UniqueKeyRisk
     {
         ArgumentNullException.ThrowIfNull(history);
         ArgumentNullException.ThrowIfNull(view);
-        var storages = ListKeyedStorages(view).Where(storage => paths.Any(path => Overlap(storage, path))).ToHashSet();
+        var storages = ListKeyedStorages(view).Where(storage => paths.Any(path => Overlap(storage, path))).ToList();
         if (storages.Count == 0)
         {
             return false;
+        }
+
+        if (storages.Any(storage => view.Stat(OrleansFiles.RepairFence(storage)).Revision > target))
+        {
+            return true;
         }
 
         var hasFence = false;

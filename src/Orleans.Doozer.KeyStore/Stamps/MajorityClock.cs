@@ -8,7 +8,8 @@ namespace Orleans.Doozer.KeyStore;
 /// </summary>
 /// <remarks>
 /// The invariant: the time is never more than <see cref="ToleranceMs"/> ahead of both the clocks of a majority and the store's
-/// earlier time, plus the time that has passed since. The voters report their clocks in their promises and heartbeat replies.
+/// earlier time, plus the time that has passed since. It moves back by more than that only to clocks of a majority that agree.
+/// The voters report their clocks in their promises and heartbeat replies.
 /// </remarks>
 internal sealed class MajorityClock(NodeId self)
 {
@@ -58,7 +59,7 @@ internal sealed class MajorityClock(NodeId self)
             confirmedMs = Math.Max(confirmedMs, _clocks[^majority]);
         }
 
-        return wallMs <= confirmedMs + ToleranceMs ? wallMs : confirmedMs;
+        return Math.Abs(wallMs - confirmedMs) <= ToleranceMs ? wallMs : confirmedMs;
     }
 
     /// <summary>Returns true once when this node's clock begins to differ from the time, which may be from old reports.</summary>

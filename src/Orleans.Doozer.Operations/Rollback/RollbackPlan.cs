@@ -8,9 +8,12 @@ internal sealed record RollbackFile(string Path, ReadOnlyMemory<byte> Value, Rev
     /// <summary>Gets whether the file belongs to a lease's holder. A tombstone has a lease only so that it expires.</summary>
     public bool IsHeld => !Lease.IsNone && !Expiry.Contains(Lease) && !OrleansFiles.IsLeftByClear(Path, Value.Span);
 
-    /// <summary>Determines whether the file is an application's data, and does not expire before a time.</summary>
-    public bool IsDataAt(DateTimeOffset time) =>
-        Lease.IsNone || (Expiry.FindTime(Lease) > time && !OrleansFiles.IsLeftByClear(Path, Value.Span));
+    /// <summary>Gets whether the file is an application's data, which may have a deadline.</summary>
+    public bool IsData => Lease.IsNone || (Expiry.Contains(Lease) && !OrleansFiles.IsLeftByClear(Path, Value.Span));
+
+    /// <summary>Determines whether the file can be written again. The store refuses a deadline that has passed by then.</summary>
+    public bool CanReturnAt(DateTimeOffset time) =>
+        IsData && (Lease.IsNone || Expiry.FindTime(Lease) > time + TimeSpan.FromSeconds(1));
 }
 
 /// <summary>One write of a rollback.</summary>
@@ -42,9 +45,6 @@ internal sealed record RollbackPlan(IReadOnlyList<RollbackChange> Changes, IRead
     /// <summary>The most files in one transaction. Each needs a condition and a write.</summary>
     public const int FilesPerTransaction = DoozerTransaction.MaxParts / 2;
 
-    // The store refuses a deadline that has passed by the time of the write.
-    private static readonly TimeSpan MinRemainingTime = TimeSpan.FromSeconds(10);
-
     /// <summary>Gets whether changes of Orleans' membership tables are omitted.</summary>
     public bool SkipsMembership { get; private init; }
 
@@ -56,21 +56,24 @@ internal sealed record RollbackPlan(IReadOnlyList<RollbackChange> Changes, IRead
         path == DoozerPath.Root ? [Glob.Everything.Pattern] : [path, DoozerPath.Combine(path, "**")];
 
     /// <summary>
-    /// Compares two states of the same paths. Control files and the files of leases are left alone. A file that had a lease, or
-    /// whose deadline has passed, counts as missing. Any other expiring file returns with its deadline. A tombstone can be replaced.
+    /// Compares two states of the same paths. Control files, fences and the files of leases are left alone. A file that had a
+    /// lease, or whose deadline has passed, counts as missing. Any other expiring file returns with its deadline. A tombstone can
+    /// be replaced.
     /// Membership tables change only if <paramref name="path"/> names them, because a silo stops if its table goes back in time.
     /// The same holds for stream events, because a rollback deletes undelivered ones and repeats delivered ones.
     /// </summary>
     public static RollbackPlan Create(
         string path, IEnumerable<RollbackFile> current, IEnumerable<RollbackFile> target, DateTimeOffset time)
     {
-        var soon = time + MinRemainingTime;
         var now = ByPath(current);
-        var then = ByPath(target.Where(file => file.IsDataAt(soon)));
+
+        // The caller's clock may be wrong, so it does not decide about a file that is unchanged.
+        var then = ByPath(target.Where(
+            file => file.CanReturnAt(time) || (file.IsData && now.GetValueOrDefault(file.Path)?.Revision == file.Revision)));
         var ephemeral = now.Values.Where(file => file.IsHeld).Select(file => file.Path).ToHashSet(StringComparer.Ordinal);
         var occupied = ephemeral.SelectMany(SelfAndAncestors).ToHashSet(StringComparer.Ordinal);
         var changes = now.Values
-            .Where(file => file.IsDataAt(soon) && !then.ContainsKey(file.Path))
+            .Where(file => file.IsData && !then.ContainsKey(file.Path))
             .Select(file => new RollbackChange(file.Path, file, null))
             .ToList();
         var blocked = new List<RollbackChange>();
@@ -127,7 +130,8 @@ internal sealed record RollbackPlan(IReadOnlyList<RollbackChange> Changes, IRead
     }
 
     private static SortedDictionary<string, RollbackFile> ByPath(IEnumerable<RollbackFile> files) => new(
-        files.Where(file => !ControlPaths.Contains(file.Path)).ToDictionary(file => file.Path, StringComparer.Ordinal),
+        files.Where(file => !ControlPaths.Contains(file.Path) && !OrleansFiles.IsFence(file.Path))
+            .ToDictionary(file => file.Path, StringComparer.Ordinal),
         StringComparer.Ordinal);
 
     private static IEnumerable<string> SelfAndAncestors(string path)

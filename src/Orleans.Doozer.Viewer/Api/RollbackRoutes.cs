@@ -35,6 +35,11 @@ internal sealed class RollbackRoutes(ViewerNode node)
             await RequireUndisturbedAsync(context, serving, path, view.Revision, written);
         }
 
+        if (rollback.RisksUniqueKey)
+        {
+            await StoreWriter.MarkRepairAsync(context, serving, rollback.Plan.Changes);
+        }
+
         return TypedResults.Json(new WriteResult(last), ViewerJson.Shapes.WriteResult);
     }
 

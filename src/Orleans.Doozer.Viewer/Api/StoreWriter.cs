@@ -71,4 +71,17 @@ internal static class StoreWriter
         : AuthorName.OfWebUi($"{context.Connection.RemoteIpAddress}");
 
     private static bool HasLeaseFile(DoozerWrite write) => !write.Lease.IsNone && !Expiry.Contains(write.Lease);
+
+    /// <summary>Writes the <see cref="OrleansFiles.RepairFence"/> of each storage with unique keys, as far as the caller may.</summary>
+    public static async Task MarkRepairAsync(HttpContext context, ServingNode serving, IEnumerable<RollbackChange> changes)
+    {
+        foreach (var storage in changes.Select(static change => OrleansFiles.FindStorage(change.Path)).OfType<string>().Distinct())
+        {
+            var fence = OrleansFiles.RepairFence(storage);
+            if (serving.Store.Current.Stat(OrleansFiles.FenceDirectory(storage)).IsDirectory && context.MayWrite([fence]))
+            {
+                await WriteAsync(context, serving, new([], [new(WriteKind.Set, fence)], []));
+            }
+        }
+    }
 }

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Operations.Rollback;
 using Orleans.Doozer.Operations.Writes;
@@ -182,6 +183,7 @@ internal sealed class WriteRoutes(ViewerNode node)
             view = await serving.Store.ReadAsync(DoozerRead.Linearizable, context.RequestAborted);
         }
 
+        var now = context.RequestServices.GetRequiredService<TimeProvider>().GetUtcNow();
         var changes = new List<RollbackChange>();
         foreach (var file in files)
         {
@@ -189,30 +191,33 @@ internal sealed class WriteRoutes(ViewerNode node)
             RequireValidRevision(file!.Revision);
             context.RequireRead(path);
             var (previous, lease) = await StoreReader.FindStateAsync(serving, path, body.Revision, context.RequestAborted);
-            if (!lease.IsNone && IsCleared(previous))
-            {
-                // As in a rollback, a state that was cleared counts as missing.
-                previous = null;
-            }
-            else if (ControlFiles.Contains(path) || !lease.IsNone)
+            RollbackFile? target = previous is null ? null : new(path, previous.Value, previous.Revision, lease);
+            if (ControlFiles.Contains(path) || target is { IsHeld: true })
             {
                 var reason = lease.IsNone ? "it is a cluster control file" : "it was ephemeral and would never expire";
                 throw ViewerException.BadRequest($"cannot restore {path}: {reason}");
             }
 
+            // As in a rollback, a state that was cleared counts as missing, and so does a file whose deadline has passed.
+            if (target?.CanReturnAt(now) != true)
+            {
+                target = null;
+            }
+
             // With any other revision, the transaction's condition reports a conflict.
-            if (view.Stat(path).Revision.Value == file.Revision && !view.LeaseOf(path).IsNone && !IsCleared(view.GetEntry(path)))
+            if (view.GetEntry(path) is { } stored && stored.Revision.Value == file.Revision
+                && new RollbackFile(path, stored.Value, stored.Revision, view.LeaseOf(path)).IsHeld)
             {
                 throw ViewerException.BadRequest($"cannot restore {path}: it is ephemeral now; leave it out");
             }
 
-            if (previous is null && file.Revision == 0)
+            if (target is null && file.Revision == 0)
             {
                 throw ViewerException.NotFound($"{path} did not exist at revision {body.Revision}, and does not exist now");
             }
 
             RollbackFile? current = file.Revision == 0 ? null : new(path, default, new(file.Revision));
-            changes.Add(new(path, current, previous is null ? null : new(path, previous.Value, previous.Revision)));
+            changes.Add(new(path, current, target));
         }
 
         if (body.Force != true)
@@ -231,6 +236,10 @@ internal sealed class WriteRoutes(ViewerNode node)
         var ordered = changes.OrderBy(static change => change.Target is not null).ToList();
         await WriteAllAsync(
             context, serving, new([.. ordered.Select(change => change.Condition)], [.. ordered.Select(change => change.Write)], []));
+        if (body.Force == true)
+        {
+            await StoreWriter.MarkRepairAsync(context, serving, changes);
+        }
     }
 
     private static void RequireSafeRestore(ServingNode serving, StoreView view, List<RollbackChange> changes, Revision target)

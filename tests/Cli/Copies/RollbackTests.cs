@@ -236,6 +236,16 @@ public sealed class RollbackTests : IAsyncLifetime
     }
 
     [Fact]
+    public void Plan_CallersClockIsPastAllDeadlines_DeletesTheNewMarkerAndKeepsTheOldOne()
+    {
+        RollbackFile old = new("/paid/old", default, new(1), Expiry.At(DateTimeOffset.UnixEpoch.AddMinutes(1)));
+
+        var plan = RollbackPlan.Create("/paid", [old, old with { Path = "/paid/new" }], [old], DateTimeOffset.UnixEpoch.AddDays(1));
+
+        Assert.Equal((WriteKind.Delete, "/paid/new"), (Assert.Single(plan.Changes).Write.Kind, plan.Changes[0].Path));
+    }
+
+    [Fact]
     public void Plan_EphemeralAndControlFiles_AreLeftAlone()
     {
         var plan = RollbackPlan.Create(

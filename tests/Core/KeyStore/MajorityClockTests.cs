@@ -10,7 +10,7 @@ public sealed class MajorityClockTests
     private static readonly NodeId[] Nodes = [.. "ABCDE".Select(name => NodeId.Parse($"{name}{name}{name}{name}"))];
 
     [Fact]
-    public void Time_AMinorityOfClocksIsWrongAndAMinorityIsSilent_IsNeverAheadAndKeepsRunning()
+    public void Time_AMinorityOfClocksIsWrongAndAMinorityIsSilent_StaysRight()
     {
         var random = new Random(1);
         for (var run = 0; run < 5000; run++)
@@ -28,7 +28,7 @@ public sealed class MajorityClockTests
 
             var timeMs = clock.Read(TrueMs + 9_000 + offsets[voters[0]], new(voters), nowMs: 9_000);
 
-            Assert.InRange(timeMs, TrueMs + 9_000 + Math.Min(0, offsets[voters[0]]), TrueMs + 9_000);
+            Assert.Equal(TrueMs + 9_000, timeMs);
         }
     }
 

@@ -4,7 +4,7 @@ using Orleans.Doozer.KeyStore;
 namespace Orleans.Doozer.Simulation;
 
 /// <summary>
-/// Checks batch timestamps: they are right if all clocks are, one wrong clock cannot move them ahead, and they are monotonic unless
+/// Checks batch timestamps: they are right if all clocks are, one wrong clock cannot move them, and they are monotonic unless
 /// a clock was corrected.
 /// </summary>
 internal sealed class Stamps
@@ -30,19 +30,19 @@ internal sealed class Stamps
         }
 
         // Nobody can contradict the only voter, or the first time of a store.
-        var aheadMs = timeMs - node.TrueMs;
+        var errorMs = Math.Abs(timeMs - node.TrueMs);
         if (node.Replica is { Voters.Voters.Count: 1 } or { Machine.TimeMs: 0 } || NowMs == 0)
         {
-            _unconfirmedMs = Math.Max(_unconfirmedMs, aheadMs);
+            _unconfirmedMs = Math.Max(_unconfirmedMs, errorMs);
         }
 
         var isPlausible = node.WrongClocks switch
         {
-            0 => Math.Abs(aheadMs) <= 2 * MajorityClock.ToleranceMs,
-            1 => aheadMs <= _unconfirmedMs + DriftMs,
+            0 => errorMs <= 2 * MajorityClock.ToleranceMs,
+            1 => errorMs <= _unconfirmedMs + DriftMs,
             _ => true,
         };
-        SimFailure.Require(isPlausible, "time", $"node {node.Index} stamps slot {entry.Slot} with an error of {aheadMs} ms");
+        SimFailure.Require(isPlausible, "time", $"node {node.Index} stamps slot {entry.Slot} with an error of {errorMs} ms");
     }
 
     /// <summary>Records the next decided batch.</summary>

@@ -1,7 +1,6 @@
 extern alias doozerd;
 
 using System.Net;
-using doozerd::Doozer.Silo;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;

@@ -66,8 +66,8 @@ public sealed class FileKindTests(TwoClusters clusters) : IClassFixture<TwoClust
         ["POST /api/transaction"] = ("KCCRCKCKK", cell => cell.PostAsync(
             "/api/transaction",
             new { changes = new[] { new { path = cell.Path, revision = cell.Before.Revision.Value, value = Cell.Next } } })),
-        ["POST /api/restore of the named file"] = ("KRRRCKCRR", cell => RestoreAsync(cell, cell.First, cell.Before.Revision)),
-        ["POST /api/restore of a deletion"] = ("KRRKKKRKR", async cell =>
+        ["POST /api/restore of the named file"] = ("KRCRCKCRR", cell => RestoreAsync(cell, cell.First, cell.Before.Revision)),
+        ["POST /api/restore of a deletion"] = ("KRKKKKRKR", async cell =>
             await RestoreAsync(cell, await cell.DeleteAsync(), Revision.Missing)),
         ["POST /api/rollback"] = ("KRCRCKCRR", cell =>
             cell.PostAsync("/api/rollback", new { path = cell.Directory, revision = cell.First.Value })),

@@ -58,6 +58,30 @@ public sealed class RepairTests(TwoClusters clusters) : IClassFixture<TwoCluster
         Assert.Equal(Cell.Now, cell.Current.GetEntry(cell.Path)!.Text);
     }
 
+    [Theory]
+    [InlineData("CLI")]
+    [InlineData("HTTP")]
+    [InlineData("restore")]
+    [InlineData("load")]
+    public async Task Rollback_UndoesAForcedRepairOfAKeyedState_IsRefused(string route)
+    {
+        var cell = await Cell.CreateAsync(clusters, FileKind.UniqueKey);
+        var before = await Client.RevisionAsync();
+        var files = new[] { new { path = cell.Path, revision = cell.Before.Revision.Value } };
+        await (route switch
+        {
+            "CLI" => cell.RunAsync("rollback", cell.Path, "--to", $"{cell.First}", "--force"),
+            "HTTP" => cell.PostAsync("/api/rollback", new { path = cell.Directory, revision = cell.First.Value, force = true }),
+            "restore" => cell.PostAsync("/api/restore", new { revision = cell.First.Value, files, force = true }),
+            _ => cell.PipeAsync(cell.Line(Cell.Earlier), "load", "--overwrite", "--force"),
+        });
+
+        await RollBackAsync(cell, "CLI", cell.Path, before);
+
+        Assert.True(cell.IsRefused);
+        Assert.Equal(Cell.Earlier, cell.Current.GetEntry(cell.Path)!.Text);
+    }
+
     [Fact]
     public async Task Rollback_ALoadHasWrittenTwoStatesOfTheGrain_NeedsNoForceForOne()
     {

@@ -23,8 +23,8 @@ export class Router {
     current = new Signal(parseLink(new URL(location.href)));
     /** Null if nobody is signed in, and undefined until that is known. @type {string | null | undefined} */
     #user;
-    /** Stands for whoever uses the tab until the next sign-in. */
-    #visitor = `visitor ${Math.random()}`;
+    /** Stands for whoever uses the tab until the next sign-in. Without the browser's storage, all visitors are one. */
+    #visitor = 'visitor';
 
     constructor() {
         addEventListener('popstate', () => {
@@ -40,15 +40,15 @@ export class Router {
             return;
         }
         useStorage(() => {
-            this.#visitor = sessionStorage.getItem(VISITOR) ?? this.#visitor;
-            sessionStorage.setItem(VISITOR, this.#visitor);
+            const visitor = sessionStorage.getItem(VISITOR) ?? `visitor ${Math.random()}`;
+            sessionStorage.setItem(VISITOR, visitor);
+            this.#visitor = visitor;
         });
         if (user !== null) {
             // The user takes only the current entry from the visitor, whose other entries then belong to nobody.
             if (history.state?.owner === this.#visitor) {
                 history.replaceState({ ...history.state, owner: user }, '');
             }
-            this.#visitor = `visitor ${Math.random()}`;
             useStorage(() => sessionStorage.removeItem(VISITOR));
         }
         this.#user = user;

@@ -13,7 +13,7 @@ import { createDiffView } from './diff-view.js';
 
 /**
  * @typedef {import('../../main.js').App} App
- * @typedef {{ revision: number, value: Uint8Array | null, ephemeral?: boolean, tombstone?: boolean }} State
+ * @typedef {{ revision: number, value: Uint8Array | null, ephemeral?: boolean, expires?: number, tombstone?: boolean }} State
  */
 
 /** @type {State} */
@@ -41,7 +41,7 @@ export function openRestore(app, path, revision, done) {
         button.disabled = true;
         try {
             const [now, then] = await Promise.all([readNow(app, path), read(app, path, { revision })]);
-            const obstacle = findObstacle(now, then);
+            const obstacle = findObstacle(now, then, app.health.current.value?.at ?? Date.now());
             if (obstacle !== null) {
                 fill(comparison, h('p', { class: 'notice warning' }, obstacle));
                 return;
@@ -94,14 +94,18 @@ export function openRestore(app, path, revision, done) {
  * Returns the reason for which the node would refuse the restore, or null.
  * @param {State} now
  * @param {State} then
+ * @param {number} time
  * @returns {string | null}
  */
-function findObstacle(now, then) {
-    if (then.ephemeral && !then.tombstone) {
+function findObstacle(now, then, time) {
+    if (then.ephemeral && then.expires === undefined && !then.tombstone) {
         return 'This version cannot be restored, because it was ephemeral and the copy would never expire. To keep its value, create a new file.';
     }
-    if (now.ephemeral && !now.tombstone) {
+    if (now.ephemeral && now.expires === undefined && !now.tombstone) {
         return 'This version cannot be restored, because the file is ephemeral now. Edit the file, or wait until it is gone.';
+    }
+    if (then.expires !== undefined && then.expires <= time && !then.tombstone) {
+        return 'This version cannot be restored, because its deadline has passed. To keep its value, create a new file.';
     }
     if (then.tombstone && now.value === null) {
         return 'There is nothing to restore: this version is a cleared grain state, and the file is deleted now.';
