@@ -61,7 +61,7 @@ public sealed class EditOutageTests(Browser browser, HostedCluster hosted)
         try
         {
             await page.GetByTestId("agree").ClickAsync();
-            await Assertions.Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("quorum");
+            await Assertions.Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("did not complete: no majority");
             Assert.DoesNotContain("fresh=false", await page.ContentAsync(), StringComparison.Ordinal);
         }
         finally
