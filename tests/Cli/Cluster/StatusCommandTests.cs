@@ -32,7 +32,7 @@ public sealed class StatusCommandTests
 
         CommandResult result = await CommandRun.OfAsync("-a", $"doozer:?ca={addresses[0]}", "status");
 
-        Assert.Contains($"\njob {Name} has", result.Output, StringComparison.Ordinal);
+        Assert.Contains($"\njob {Name} has", System.Text.Encoding.UTF8.GetString(result.OutputBytes), StringComparison.Ordinal);
     }
 
     [Fact]
