@@ -1,6 +1,6 @@
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>The workflows and the images build with one exact SDK.</summary>
+/// <summary>The workflows and the images build with the newest patch of one SDK, whose runtime is in the programs.</summary>
 public sealed class SdkVersionTests
 {
     [Theory]
@@ -12,7 +12,8 @@ public sealed class SdkVersionTests
             .Single(line => line.Contains("default:", StringComparison.Ordinal))
             .Split(' ')[^1];
 
-        Assert.Matches(@"^\d+\.\d+\.\d+$", version);
-        Assert.Contains($"/sdk:{version}-", File.ReadAllText(Path.Combine(Programs.Root, dockerfile)), StringComparison.Ordinal);
+        Assert.Matches(@"^\d+\.\d+\.x$", version);
+        var image = $"/sdk:{version[..^".x".Length]}-";
+        Assert.Contains(image, File.ReadAllText(Path.Combine(Programs.Root, dockerfile)), StringComparison.Ordinal);
     }
 }
