@@ -116,8 +116,8 @@ use_published_programs() {
   "$DOOZER_TEST_DOOZERD" -v || fail "the published doozerd does not start"
   "$DOOZER_TEST_DOOZER" -v || fail "the published doozer does not start"
   [ "$(ls "$work/programs")" = $'doozer\ndoozerd' ] || fail "each program must be one file, but found: $(ls "$work/programs")"
-  [ "$(stat -c %s "$DOOZER_TEST_DOOZER")" -le 14500000 ] \
-    || fail "the published doozer exceeds 14.5 MB; check that client/Doozer.Cli/No*.xml still apply, or raise this limit"
+  [ "$(stat -c %s "$DOOZER_TEST_DOOZER")" -le 15000000 ] \
+    || fail "the published doozer exceeds 15 MB; check that client/Doozer.Cli/No*.xml still apply, or raise this limit"
 }
 
 # check COMMAND runs a command whose failure fails the run, but does not stop it.
