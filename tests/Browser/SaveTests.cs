@@ -125,8 +125,9 @@ public sealed class SaveTests(Browser browser, SharedWritableNode node)
         await page.NavigateAsync("/history/expiring/x");
         await page.Locator(".version").Nth(1).ClickAsync();
         await page.GetByTestId("put-back").ClickAsync();
-        await Expect(page.GetByTestId("restore-diff")).ToContainTextAsync("cannot be restored");
-        await Expect(page.GetByTestId("confirm-restore")).ToBeDisabledAsync();
+        await page.GetByTestId("confirm-restore").ClickAsync();
+        await Expect(page.GetByTestId("restore-diff")).ToHaveCountAsync(0);
+        Assert.True((await site.CallAsync(HttpMethod.Get, "/api/file?path=/expiring/x")).TryGetProperty("expires", out _));
         Assert.Empty(site.Faults);
     }
 
